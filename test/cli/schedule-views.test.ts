@@ -236,13 +236,16 @@ test('the card of the next run shows only that schedule, and starts it outside i
   const site = await createSite('', '', ', windows: daily 03:00-04:00');
   await withWebUi(site, async (open, press) => {
     const readCard = async () => /card next-run.*<h2>Schedules/s.exec(await open('/'))?.[0] ?? '';
+    const readHeading = async () => /class="heading".*?Check for updates/s.exec(await open('/'))?.[0] ?? '';
     await press({ wish: 'look' });
     assert.match(toText(await readCard()), /schedule nightly Plan this run/);
-    assert.doesNotMatch(await readCard(), /1 node|Start now/);
+    assert.match(await readHeading(), /value="nightly" \/><button class="primary">Plan this run/);
+    assert.doesNotMatch((await readHeading()) + (await readCard()), /1 node|Start now/);
     await press({ wish: 'look', schedule: 'nightly' });
-    const card = await readCard();
-    assert.match(toText(card), /schedule nightly 1 guest.*Start schedule nightly outside the maintenance window/);
-    const plan = /name="plan" value="(\w+)"/.exec(card)?.[1] ?? '';
+    assert.match(toText(await readCard()), /schedule nightly 1 guest.*Plan again/);
+    const heading = await readHeading();
+    assert.match(toText(heading), /Start schedule nightly outside the maintenance window/);
+    const plan = /name="plan" value="(\w+)"/.exec(heading)?.[1] ?? '';
     assert.match(await press({ wish: 'start', plan, schedule: 'nightly', ignoreWindows: 'yes' }), /The run is starting/);
   });
   await site.program.ends();

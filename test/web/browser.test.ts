@@ -247,6 +247,46 @@ test('starts a run only after a confirmation, and then shows it', { skip }, asyn
   });
 });
 
+/** Asserts that the action needs no scrolling and few key presses, and that no other button comes before it. */
+async function assertMainAction(tab: Page, url: string, label: RegExp): Promise<void> {
+  for (const viewport of [
+    { width: 1280, height: 720 },
+    { width: 390, height: 664 },
+  ]) {
+    await tab.setViewportSize(viewport);
+    await tab.goto(url);
+    const action = tab.locator('main :is(.confirm > summary, button)').first().filter({ hasText: label });
+    const box = await action.boundingBox();
+    assert.ok(box && box.y + box.height <= viewport.height, `${label} is at ${box?.y} px on a screen of ${viewport.height} px`);
+    assert.equal(await tab.evaluate('document.documentElement.scrollWidth <= innerWidth'), true);
+    let presses = 0;
+    for (; presses < 100 && (await action.and(tab.locator(':focus')).count()) === 0; presses++) await tab.keyboard.press('Tab');
+    assert.ok(presses <= 8, `${label} is ${presses} Tab presses away`);
+  }
+}
+
+for (const [label, timer] of [
+  [/^Start now/, {}],
+  [/^Approve for /, { requiresApproval: true, nextRunAtMs: Date.parse('2026-11-29T04:00Z') }],
+] as const)
+  test(`shows ${label.source.slice(1).trim()} on the first screen, above the machines and with the plan's warning`, { skip }, async () => {
+    const page = await startPageFixture(toJournalEntries(untilFinished), { root: { holds: [], others: [], ...timer } });
+    await writeInventory(page.store, buildSampleInventory(page.now()));
+    await savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() }, [
+      { check: 'root-space', severity: 'warning', subject: 'pve2', headline: 'its disk is nearly full', evidence: '88 %', advice: '' },
+    ]);
+    await opened(page, async (tab) => {
+      await assertMainAction(tab, page.url, label);
+      await waitForText(tab, '.heading a[href="/plan"]', 'The plan has 1 warning to read first.');
+      assert.equal(await tab.locator('summary', { hasText: label }).count(), 1);
+    });
+  });
+
+test('shows Resume on the first screen of a paused run', { skip }, async () => {
+  const page = await startPageFixture(toJournalEntries(untilPaused));
+  await opened(page, (tab) => assertMainAction(tab, page.url, /^Resume/));
+});
+
 test('links to the manual on the node, under the host name of the page', { skip }, async () => {
   const page = await startPageFixture(toJournalEntries(untilFinished));
   await opened(page, async (tab) => {

@@ -211,16 +211,16 @@ test('shows an account with one pool nothing that depends on other machines', as
 });
 
 const buttonCases: readonly (readonly [title: string, facts: Partial<WebUiRootOnlyData>, actions: string])[] = [
-  ['the timer is off', { requiresApproval: true }, 'look start'],
-  ['the timer needs no approval', { nextRunAtMs: sunday }, 'look start hold'],
-  ['the timer needs an approval', { nextRunAtMs: sunday, requiresApproval: true }, 'look start approve hold'],
+  ['the timer is off', { requiresApproval: true }, 'start look'],
+  ['the timer needs no approval', { nextRunAtMs: sunday }, 'start look hold'],
+  ['the timer needs an approval', { nextRunAtMs: sunday, requiresApproval: true }, 'approve look start hold'],
   [
     'the plan is approved',
     { nextRunAtMs: sunday, requiresApproval: true, approved: { digest: computePlanDigest(plan) } },
-    'look start withdraw hold',
+    'start look withdraw hold',
   ],
-  ['only a node is on hold', { nextRunAtMs: sunday, holds: ['pve3 is on hold'] }, 'look start hold'],
-  ['the cluster is on hold', { nextRunAtMs: sunday, holds: ['the cluster is on hold'], isClusterOnHold: true }, 'look start unhold'],
+  ['only a node is on hold', { nextRunAtMs: sunday, holds: ['pve3 is on hold'] }, 'start look hold'],
+  ['the cluster is on hold', { nextRunAtMs: sunday, holds: ['the cluster is on hold'], isClusterOnHold: true }, 'start look unhold'],
 ];
 for (const [title, facts, actions] of buttonCases)
   test(`offers only buttons that have an effect when ${title}`, async (context) => {
@@ -248,7 +248,7 @@ test('shows that a run is starting, and then that the service ended without one'
   assert.match(await page.getText(), /Starting the run/);
   assert.deepEqual(listActions(await page.getHtml()), []);
   page.skip(10_000);
-  assert.match(await page.getText(), /The proxroll service exited without starting a run .* Start now/);
+  assert.match(await page.getText(), /Start now.* The proxroll service exited without starting a run /);
 });
 
 test('shows a start that the root helper refused', async (context) => {

@@ -33,7 +33,7 @@ async function submit(form: HTMLFormElement): Promise<void> {
     const sentences = [...answer.querySelectorAll('h1, h1 + p')].map(({ textContent }) => textContent.trim()).filter(Boolean);
     showToast(sentences.join('. '), response.ok ? 'success' : 'error');
     form.closest('.confirm')?.removeAttribute('open');
-    // The button is below the machines, and the run or its refusal appears above them.
+    // The run or its refusal appears above the machines, and a machine's panel may have been opened far down the table.
     if (response.ok && startsRun) scrollTo(0, 0);
     if (!hasLiveSections) await refreshPage();
   } catch {

@@ -1,4 +1,4 @@
-/** Renders the overview: the run if there is one, and otherwise the verdict above the machines and the next run below them. */
+/** Renders the overview: the run if there is one, and otherwise the verdict and the main action above the machines, and the next run below them. */
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { findUnfinishedDisplayedRun, type WebUiViewData } from '../page-data.ts';
 import { checkForUpdatesButton, renderButtons, type WebUiUser } from './buttons.ts';
@@ -6,7 +6,7 @@ import { renderHeading } from './components.ts';
 import { emptyHomeSections, type HomePageSections } from './live-sections.ts';
 import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory/inventory-summary.ts';
 import { renderRecentRunResult } from './runs/last-run.ts';
-import { renderNextRunCard } from './next-run.ts';
+import { chooseNextRunButtons, renderNextRunCard, renderPlanCaveat } from './next-run.ts';
 import { isRunActive, renderRunSections } from './runs/run.ts';
 import { renderScheduleList } from './schedules.ts';
 import { renderSecurityChart } from './inventory/security-chart.ts';
@@ -29,7 +29,9 @@ export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser, inven
     return { ...sections, [place]: markup`${sections[place]}${renderOpenProblems(data)}` };
   }
   const isBusy = isCheckRunning(data) || isRunStarting(data);
-  const buttons = isBusy ? emptyHtml : renderButtons(viewer, { ...checkForUpdatesButton, isPrimary: !inventory.known });
+  const { main } = chooseNextRunButtons(data);
+  const check = isBusy ? undefined : { ...checkForUpdatesButton, isPrimary: main === undefined && !inventory.known };
+  const buttons = markup`${renderPlanCaveat(data)}${renderButtons(viewer, main, check)}`;
   const cluster = (inventory.known ? inventory.value.cluster : undefined) ?? data.stored.run?.state.cluster;
   const now = markup`${renderInventoryHeading(inventory, data.nowMs, buttons, cluster)}
     <div>${renderOpenProblems(data)}${renderStartNotices(data)}${renderRecentRunResult(data)}${renderOutdatedNotice(data, inventory)}</div>`;

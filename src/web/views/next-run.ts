@@ -1,4 +1,4 @@
-/** Renders the card that says when the next run starts, what it would do and what keeps it from starting. */
+/** Renders the overview's main action, and the card that says when the next run starts, what it would do and what keeps it from starting. */
 import { getPlanPagePath } from '../../model/network/address.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
@@ -16,15 +16,42 @@ import { formatScheduledStart } from '../../report/terminal/time-format.ts';
 const maxListedHolds = 4;
 
 export function renderNextRunCard(data: WebUiViewData, viewer: WebUiUser): SafeHtml {
-  const { planned } = data.stored;
   const holds = data.rootFacts?.holds ?? [];
   return markup`<div class="card next-run"><h2>Next run</h2>
     ${renderSchedule(data)}${renderPlanLine(data)}
     <div>${holds.slice(0, maxListedHolds).map((text) => markup`<small>${capitalizeSentence(text)}</small>`)}${
       holds.length > maxListedHolds ? markup`<small>And ${holds.length - maxListedHolds} more holds.</small>` : emptyHtml
     }</div>
-    <div>${renderButtons(viewer, planned && createStartButton(planned, data), planned && createApprovalButton(planned, data), createPlanButton(data), createHoldButton(data))}</div>
+    <div>${renderButtons(viewer, ...chooseNextRunButtons(data).others, createHoldButton(data))}</div>
     ${renderLastRunLine(data)}</div>`;
+}
+
+/**
+ * Chooses the one button that takes the next run a step further: an approval that the timer waits for, or else the start, or else the plan
+ * that both of them need. It goes into the overview's heading, and the others stay in the card.
+ */
+export function chooseNextRunButtons(data: WebUiViewData): { readonly main?: Button; readonly others: readonly Button[] } {
+  const { planned } = data.stored;
+  const [start, approval] = [planned && createStartButton(planned, data), planned && createApprovalButton(planned, data)];
+  const plan = createPlanButton(data);
+  const needsPlan = planned === undefined || isPlanOutdated(planned.plan, data.nowMs);
+  const main = approval?.action === 'approve' ? approval : (start ?? (needsPlan ? plan : undefined));
+  const others = [start, approval, plan].flatMap((button) =>
+    button === undefined || button === main ? [] : { ...button, isPrimary: false },
+  );
+  return main === undefined ? { others } : { main: { ...main, isPrimary: true }, others };
+}
+
+/** Renders what the user should know before pressing the main button, or why no run can start. */
+export function renderPlanCaveat({ stored: { planned, schedule } }: WebUiViewData): SafeHtml {
+  const blockers = groupBlockingFindings(planned?.findings ?? []).length;
+  const warnings = groupWarnings(planned?.findings ?? []).length;
+  if (blockers + warnings === 0) return emptyHtml;
+  const text =
+    blockers > 0
+      ? `A run cannot start: ${pluralize(blockers, 'check')} failed.`
+      : `The plan has ${pluralize(warnings, 'warning')} to read first.`;
+  return markup`<p class="caveat warn"><a href="${getPlanPagePath(schedule)}">${text}</a></p>`;
 }
 
 /** The page's own check for updates plans all machines, so a named schedule needs its own. */
@@ -56,10 +83,6 @@ function renderPlanLine({ stored, nowMs }: WebUiViewData): SafeHtml {
   const { planned, schedule } = stored;
   if (planned === undefined && schedule !== undefined) return markup`<p>Plan this run to see what it would do, or to start it now.</p>`;
   if (planned === undefined) return markup`<p>Check for updates to see what a run would do, or to start one now.</p>`;
-  const blockers = groupBlockingFindings(planned.findings).length;
-  const warnings = groupWarnings(planned.findings).length;
   return markup`<p>${capitalizeSentence(describeLatestPlan(planned, stored).summary)}. <a href="${getPlanPagePath(schedule)}">View the plan</a></p>
-    ${blockers === 0 ? emptyHtml : markup`<p class="note warn">A run cannot start: ${pluralize(blockers, 'check')} failed. The plan has the details.</p>`}
-    ${blockers > 0 || warnings === 0 ? emptyHtml : markup`<small class="warn">The plan has ${pluralize(warnings, 'warning')} to read first.</small>`}
     ${isPlanOutdated(planned.plan, nowMs) ? markup`<small>This plan was made ${formatAge(planned.plan.takenAtMs, nowMs)}. ${schedule === undefined ? 'Check for updates' : 'Plan again'} before you start a run.</small>` : emptyHtml}`;
 }
