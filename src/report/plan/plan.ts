@@ -76,7 +76,11 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
         ]),
     ...stages.flatMap((stage) => [
       colourize('bold', stage),
-      ...formatTurns(machines.filter((nodePlan) => nodePlan.stage === stage).map(describeMachinePlan), nameWidth, width),
+      ...formatTurns(
+        extractSharedFacts(machines.filter((nodePlan) => nodePlan.stage === stage).map(describeMachinePlan)),
+        nameWidth,
+        width,
+      ),
     ]),
     ...(plan.endedByRestart === undefined
       ? []
@@ -180,6 +184,21 @@ export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescri
       ...(note === undefined ? [] : [note]),
     ],
   };
+}
+
+/** With fewer machines, a row for what they share would save hardly a line. */
+const minMachinesSharingFacts = 3;
+
+/** Moves what is true of every machine to a row above them. Each machine keeps its first fact, which is its work. */
+function extractSharedFacts(turns: readonly MachinePlanDescription[]): readonly MachinePlanDescription[] {
+  const isShared = (fact: RichText): boolean => turns.every(({ facts }) => facts.slice(1).map(String).includes(String(fact)));
+  const shared = turns.length < minMachinesSharingFacts ? [] : (turns[0]?.facts.filter(isShared) ?? []);
+  if (shared.length === 0) return turns;
+  const texts = shared.map(String);
+  return [
+    { node: `all ${turns.length}`, facts: shared },
+    ...turns.map(({ node, facts }) => ({ node, facts: facts.filter((fact) => !texts.includes(String(fact))) })),
+  ];
 }
 
 function formatTurns(turns: readonly MachinePlanDescription[], nameWidth: number, width: number): readonly string[] {
