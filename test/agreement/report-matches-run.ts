@@ -73,7 +73,7 @@ function unwrap(text: string): string {
 
 /** The terminal wraps the cells of tables, so only the totals are read there. The tables come from the HTML report, one row to a line. */
 async function readReport(program: SimulatedProgram): Promise<string> {
-  const [head = ''] = (await program.calls(['report'])).out.split('\n\n');
+  const [head = ''] = (await program.calls(['report', '--verbose'])).out.split('\n\n');
   const totals = head.slice(head.search(/^ {2}\d+ of \d+ /m));
   const { out: html } = await program.calls(['report', '--html']);
   const toText = (source: string): string =>

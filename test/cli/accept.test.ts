@@ -28,7 +28,7 @@ test('shows who accepted a finding and when in the log and the report, and hides
   assert.equal(await program.ends(), 0);
   assert.match(program.log, /accepted by anna: vm 102 \(db\) has no backup from the last 2 d \(pve2\/backup\/102\)/);
   assert.match(
-    (await program.calls(['report'])).out.replaceAll(/\s+/g, ' '),
+    (await program.calls(['report', '--verbose'])).out.replaceAll(/\s+/g, ' '),
     /Accepted findings.*pve2\/backup\/102.*2026-03-01 04:00 by anna/,
   );
   await program.calls(['bundle', 'latest']);

@@ -21,7 +21,7 @@ test('a restart for reboot: always that a cancellation leaves out is remaining w
   });
   await cancelAfterUpgrade(program);
   assert.deepEqual(program.world.guest(110).interruptions, []);
-  for (const command of ['status --verbose', 'report']) {
+  for (const command of ['status --verbose', 'report --verbose']) {
     const text = (await program.calls(command.split(' '))).out.replaceAll(/\s+/g, ' ');
     assert.match(text, /its planned restart was left out \(reboot: always\); next: on pve1: pct reboot 110/);
     assert.match(text, /0 of 1 guest done/);

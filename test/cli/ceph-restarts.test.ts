@@ -35,7 +35,7 @@ test('plans, rehearses, runs and reports the restarts of outdated Ceph daemons',
   await program.runs();
   assert.deepEqual(listRestarts(), ['mon.pve2', 'osd.4', 'osd.5']);
   assert.match(await show('status', '--verbose'), /2 nodes patched .* pve3 done, 1 package, 2 Ceph daemons restarted/);
-  assert.match(await show('report'), /pve3 restart Ceph daemons .* old code in osd\.4 and osd\.5/);
+  assert.match(await show('report', '--verbose'), /pve3 restart Ceph daemons .* old code in osd\.4 and osd\.5/);
   assert.match(await show('plan'), /^Nothing to do: pve1, pve2, pve3\./);
 });
 

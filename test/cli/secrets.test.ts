@@ -56,6 +56,7 @@ const everyCommand: readonly (readonly string[])[] = [
   ['status'],
   ['status', '--json'],
   ['report'],
+  ['report', '--verbose'],
   ['report', '--json'],
   ['report', '--html'],
   ['report', '--html', '--output', 'report.html'],

@@ -64,9 +64,9 @@ test('no view says that a refused reboot has begun, or that an HA maintenance wh
   const views = [program.log, JSON.stringify(messages), await read(program, 'status'), await read(program, 'changes')];
   for (const view of views) assert.doesNotMatch(view, /pve2: rebooting|pve2 is in HA maintenance/);
   assert.match(await read(program, 'status'), /step pve2: checks before rebooting/);
-  assert.match(await read(program, 'report'), /pve2 is in HA maintenance \d\d:\d\d \d\d:\d\d, by somebody else/);
+  assert.match(await read(program, 'report', '--verbose'), /pve2 is in HA maintenance \d\d:\d\d \d\d:\d\d, by somebody else/);
   await program.calls(['cancel']);
-  const report = await read(program, 'report');
+  const report = await read(program, 'report', '--verbose');
   assert.match(report, /upgraded, but not rebooted; next: proxroll run/);
   assert.doesNotMatch(report, /reboot was not completed|Reboots/);
 });
@@ -80,7 +80,7 @@ test('a guest whose update command fails keeps its packages in every view, and i
   const program = await createProgram({ guests }, { guests: { patch: { app: { update: 'update-app', snapshot: false } } } });
   program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
   assert.equal(await program.runs(), 6, program.log);
-  const report = await read(program, 'report');
+  const report = await read(program, 'report', '--verbose');
   assert.match(report, /0 of 1 guest done; 2 packages installed .*ct 110 \(app\): 2 packages installed/);
   assert.match(report, /a restart is due \(libc6 installed since the last boot\)/);
   assert.match(await read(program, 'history'), /ct 110 \(app\) failed; 1 guest, 2 packages, 0 reboots/);
@@ -94,7 +94,7 @@ test('nothing counts as installed after a rollback, and the guest counts as inte
   const guests = app({ pending: [tzdata], services: ['nginx.service'], 'update-command': { breaks: ['nginx.service'] } });
   const program = await createProgram({ guests }, { guests: { patch: { app: { update: 'update-app', snapshot: true } } } });
   assert.equal(await program.runs(), 6, program.log);
-  const report = await read(program, 'report');
+  const report = await read(program, 'report', '--verbose');
   assert.match(report, /0 of 1 guest done; 0 guests moved, 1 interrupted .*ct 110 \(app\): 1 package planned/);
   assert.match(await read(program, 'history'), /1 guest, 0 packages/);
 });
@@ -107,7 +107,7 @@ test('a guest that still fails after its rollback is reported as rolled back, an
   const program = await createProgram({ guests }, { guests: { patch: { app: settings } } }, { services });
   onStepStart(program, 'guests/ct 110 (app)/update-app', () => (status = 500));
   assert.equal(await program.runs(), 6, program.log);
-  const report = await read(program, 'report');
+  const report = await read(program, 'report', '--verbose');
   assert.match(report, /the guest was rolled back to its snapshot, but still does not work \(http:\/\/app\.example:8989\/health /);
   assert.match(report, /was kept; when you no longer need it, delete it: pct delsnapshot 110 /);
   assert.doesNotMatch(report, /could not be undone|pct rollback/);

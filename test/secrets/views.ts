@@ -19,7 +19,7 @@ export async function readCommandViews(program: SimulatedProgram, commands: read
 
 export const recordCommands: readonly string[] = [
   'status --verbose',
-  ...['status', 'changes', 'report', 'history', 'history --machines', 'history show latest'].flatMap((command) => [
+  ...['status', 'changes', 'report', 'report --verbose', 'history', 'history --machines', 'history show latest'].flatMap((command) => [
     command,
     `${command} --json`,
   ]),

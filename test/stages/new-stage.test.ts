@@ -27,7 +27,7 @@ test('shows the machines of a new stage in plan, status, report, history and met
   assert.match(service.log, /^<6>hall: replace\b/m);
   const outputOf = async (...argv: string[]) => (await service.calls(argv)).out;
   assert.match(await outputOf('status', '--verbose'), /^ {2}hall +done, a new bulb, \d+ ms$/m);
-  assert.match(await outputOf('report'), /3 nodes and 2 machines patched in .*\n[^]*^ {2}hall +done +a new bulb +a new bulb/m);
+  assert.match(await outputOf('report', '--verbose'), /3 nodes and 2 machines patched in .*\n[^]*^ {2}hall +done +a new bulb +a new bulb/m);
   assert.match(await outputOf('history', 'node', 'cellar'), /^cellar was last patched /);
   assert.match(
     await outputOf('metrics'),
@@ -46,7 +46,7 @@ test('continues after a machine fails, and names that machine in every output', 
     await outputOf('status', '--verbose'),
     /attic: update failed.*\n +seen: attic does not light \(it is dark\)\n +next: look at attic$[^]*^ {2}attic +failed/m,
   );
-  assert.match(await outputOf('report'), /^Not done\n {2}attic +attic does not light/m);
+  assert.match(await outputOf('report', '--verbose'), /^Not done\n {2}attic +attic does not light/m);
   assert.match(await outputOf('metrics'), /^proxroll_machine_failed\{stage="lamps",machine="attic",cluster="\w+"\} 1$/m);
 });
 
@@ -90,7 +90,7 @@ for (const [bulb, reported] of [
     const service = await cluster(true);
     await service.runs();
     assert.equal(bulbs.get('hall'), 'new');
-    assert.match((await service.calls(['report'])).out.replaceAll(/\s+/g, ' '), reported);
+    assert.match((await service.calls(['report', '--verbose'])).out.replaceAll(/\s+/g, ' '), reported);
     assert.match(service.log, /a bug: RangeError: attic gives a damaged date \/ at .*stage\.ts.*machine=attic/);
   });
 

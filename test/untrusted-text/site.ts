@@ -117,7 +117,16 @@ export async function patchAndReadViews({ world, config }: Site, { shell = {}, h
   const addJson = (commands: readonly string[]) => commands.flatMap((command) => [command, `${command} --json`]);
   for (const command of addJson(['check', 'plan'])) await read(command);
   await program.runs();
-  for (const command of addJson(['status', 'report', 'updates', 'history', 'history --machines', 'history show latest', 'changes']))
+  for (const command of addJson([
+    'status',
+    'report',
+    'report --verbose',
+    'updates',
+    'history',
+    'history --machines',
+    'history show latest',
+    'changes',
+  ]))
     await read(command);
   await read('status --verbose');
   await read('report --html');

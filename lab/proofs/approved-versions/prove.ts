@@ -88,6 +88,6 @@ async function runWithoutApprovedVersions(cluster: LabCluster): Promise<readonly
 }
 
 async function listMissingInReport(cluster: LabCluster, ...phrases: readonly string[]): Promise<readonly string[]> {
-  const report = (await captureAsOperator(cluster, 'proxroll report')).stdout.replaceAll(/\s+/g, ' ');
+  const report = (await captureAsOperator(cluster, 'proxroll report --verbose')).stdout.replaceAll(/\s+/g, ' ');
   return phrases.filter((phrase) => !report.includes(phrase)).map((phrase) => `missing: ${phrase}`);
 }

@@ -89,7 +89,7 @@ ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${file
   const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
   const after = await readFingerprints();
-  const { stdout: report } = await captureAsOperator(cluster, 'proxroll report');
+  const { stdout: report } = await captureAsOperator(cluster, 'proxroll report --verbose');
   const output = report.replaceAll(/\s+/g, ' ');
   await runAsOperator(cluster, 'proxroll metrics | grep certificate');
   const renewed = Object.keys(sites).filter((name) => name !== 'deaf.home.arpa');

@@ -68,7 +68,7 @@ export async function proveCompose(labRun: LabRun, { deb, only }: LabRequest): P
 
   const { phase } = await runServiceToEnd(cluster);
   await runAsOperator(cluster, 'journalctl -u proxroll --no-pager; tail -n 40 /var/lib/proxroll/runs/*/update-*.log');
-  const report = (await captureAsOperator(cluster, 'proxroll report')).stdout.replaceAll(/\s+/g, ' ');
+  const report = (await captureAsOperator(cluster, 'proxroll report --verbose')).stdout.replaceAll(/\s+/g, ' ');
   const verdicts = [createVerdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`])];
   for (const prepared of guests) verdicts.push(...(await verifyComposeGuest(prepared, report)));
   for (const { guest, expected } of guests) {

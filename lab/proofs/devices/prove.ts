@@ -104,7 +104,7 @@ ${named.join('\n')}
   const { killed } = await killServiceRepeatedly(cluster, wanted);
   const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
-  await captureAsOperator(cluster, 'proxroll report');
+  await captureAsOperator(cluster, 'proxroll report --verbose');
   const starts = world.log.entries.flatMap(({ event }) => (event.type === 'machine' && event.up ? [event.machine] : []));
   const names = Object.values(site).map(({ name = '' }) => name);
   const log = await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl --no-pager --output=cat');

@@ -78,7 +78,7 @@ prometheus: http://${getMachineAddress('monitor')}:9090
   const { killed } = await killServiceRepeatedly(cluster, wanted);
   const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
-  await runAsOperator(cluster, 'proxroll report');
+  await runAsOperator(cluster, 'proxroll report --verbose');
   const up = JSON.parse(await runOn('monitor', 'curl -s "http://localhost:9090/api/v1/query?query=up"')) as UpAnswer;
   const seenUp = up.data.result.flatMap(({ metric, value }) => (value[1] === '1' ? [metric.instance] : []));
   const listens = await runOn('nas', "ss -H -ltnp 'sport = :9100'");

@@ -52,7 +52,7 @@ export async function proveHooks(labRun: LabRun, options: NodeProofOptions): Pro
   const { phase } = await runServiceToEnd(cluster);
   const notes = (await run('cat /root/notes')).trim().split('\n');
   const [before = '', after = ''] = notes;
-  const report = await run('proxroll report');
+  const report = await run('proxroll report --verbose');
   const words = report.replaceAll(/\s+/g, ' ');
   const leftovers = await run(
     "ls -d /run/proxroll-hook-* 2>/dev/null; systemctl list-units --all --no-legend 'proxroll-hook-*'; grep -ls proxroll-hook- /proc/[0-9]*/cgroup",
@@ -91,7 +91,7 @@ export async function proveHooks(labRun: LabRun, options: NodeProofOptions): Pro
   printHeading(`proof: hooks, ${options.suite}`);
   printSection('config check and dry run', `${refusal}\n${preview}`);
   printSection('notes of the hook', notes.join('\n'));
-  printSection('proxroll report', report);
+  printSection('proxroll report --verbose', report);
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }

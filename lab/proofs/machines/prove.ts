@@ -133,7 +133,7 @@ machines:
   const { killed } = await killServiceRepeatedly(cluster, wanted);
   const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
-  await runAsOperator(cluster, 'proxroll status; proxroll changes; proxroll report');
+  await runAsOperator(cluster, 'proxroll status; proxroll changes; proxroll report --verbose');
   const entries = await readLatestJournalEntries(ownNode);
   const skipped = [backup.title, 'nas'].filter((name) => findStepStartMs(entries, `machines/${name}/look`) === 0);
   if (skipped.length > 0) throw new Error(`the run is ${ended.phase}, and has not inspected ${skipped.join(' and ')}`);

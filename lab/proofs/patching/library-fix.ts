@@ -41,7 +41,7 @@ export async function verifyLibraryFix(cluster: LabCluster, system: BootedGuestS
   const [before, plan, boots] = [await readState(), await read('proxroll plan --stage guests'), system.boots];
 
   await runServiceToEnd(cluster);
-  const [after, report, details] = [await readState(), await read('proxroll report'), await read(`proxroll updates ${name}`)];
+  const [after, report, details] = [await readState(), await read('proxroll report --verbose'), await read(`proxroll updates ${name}`)];
   const mapped = await cluster.ssh.run(system.address, 'grep liblab /proc/"$(systemctl show --value -p MainPID lab-library-user)"/maps');
   const expect = (text: string, pattern: RegExp) => (pattern.test(text) ? [] : [`${pattern.source} is not in: ${text}`]);
   return [

@@ -86,7 +86,7 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRe
   await moved;
   const tookMs = Date.now() - startedMs;
   const status = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll status --verbose');
-  const { stdout: report } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll report');
+  const { stdout: report } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll report --verbose');
   const containment = await verifyMisbehaviorContained(cluster, Math.max(memoryMib, ended.memoryMib));
   const output = report.replaceAll(/\s+/g, ' ');
   const subjects = (await readFile(join(ownNode, mailFile), 'utf8')).match(/^Subject: .*(\n[ \t].*)*/gm)?.join('; ') ?? 'no mail';

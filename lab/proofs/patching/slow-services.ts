@@ -70,7 +70,7 @@ export async function proveSlowServices(labRun: LabRun, { deb, suite }: LabReque
       createVerdict(`${name} ${isKept ? 'keeps its update' : 'is rolled back'}`, hasUpdate === isKept ? [] : ['the opposite is true']),
     );
   }
-  printSection('proxroll report', await readOnNode('proxroll report'));
+  printSection('proxroll report --verbose', await readOnNode('proxroll report --verbose'));
   printSection('saved log', savedLog.split('\n').slice(0, 12).join('\n'));
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;

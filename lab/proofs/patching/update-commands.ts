@@ -94,7 +94,7 @@ export async function proveUpdateCommands(labRun: LabRun, { deb, suite }: LabReq
   );
   const { phase } = await waitForServiceEnd(cluster);
 
-  const { stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll report');
+  const { stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll report --verbose');
   const report = stdout.replaceAll(/\s+/g, ' ');
   verdicts.push(
     createVerdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`]),
@@ -115,7 +115,7 @@ export async function proveUpdateCommands(labRun: LabRun, { deb, suite }: LabReq
       createVerdict(`${name} is reported with its result`, expected.reported.test(report) ? [] : [expected.reported.source]),
     );
   }
-  printSection('proxroll report', stdout);
+  printSection('proxroll report --verbose', stdout);
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }

@@ -77,7 +77,7 @@ export async function provePatchedGuests(labRun: LabRun, { deb, suite }: LabRequ
   const config = `${healthyGuestsConfig}    till: { snapshot: true }\ndeadlines: { rejoin: 6 }\n`;
   const setup = await setUp(labRun, suite, deb, { ...healthyGuests, 150: brokenGuest }, config);
   const { phase } = await runServiceToEnd(setup.cluster);
-  const { stdout } = await setup.cluster.ssh.try(getFirstNodeAddress(setup.cluster), 'proxroll report');
+  const { stdout } = await setup.cluster.ssh.try(getFirstNodeAddress(setup.cluster), 'proxroll report --verbose');
   const isReported = /till.*shop\.service is not running.*the guest was rolled back to its snapshot/.test(stdout.replaceAll(/\s+/g, ' '));
   return verifyRun(setup, phase, [createVerdict('the guest that is selected by its name was rolled back', isReported ? [] : [stdout])]);
 }

@@ -30,7 +30,7 @@ export async function proveKilledService(plan: FaultProofOptions): Promise<reado
   await waitForJournalEvent(carrier, 'a migration', 300_000, ({ type }) => type === 'guest.leaving', before);
   await killMainProcess(fixture);
   const { phase } = await waitForServiceEnd(cluster);
-  const report = (await runOnOwnNode(fixture, 'proxroll report')).replaceAll(/\s+/g, ' ');
+  const report = (await runOnOwnNode(fixture, 'proxroll report --verbose')).replaceAll(/\s+/g, ' ');
   await runAsOperator(cluster, 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short | grep -iE "kill|resum|pause"');
   const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [

@@ -69,7 +69,7 @@ async function findLeakingCommands(cluster: LabCluster, secrets: readonly string
   const run = (await cluster.ssh.run(ownNode.address, 'ls /var/lib/proxroll/runs')).trim().split('\n').at(-1) ?? '';
   const commands = [
     'proxroll status --json',
-    'proxroll report',
+    'proxroll report --verbose',
     'proxroll report --json',
     'proxroll report --html',
     `proxroll history show ${run}`,

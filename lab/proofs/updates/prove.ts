@@ -99,7 +99,7 @@ async function verifyInstalled(cluster: LabCluster): Promise<readonly Verdict[]>
 
 async function verifyRunning(cluster: LabCluster): Promise<readonly Verdict[]> {
   const { phase } = await runServiceToEnd(cluster);
-  const report = await read(cluster, 'proxroll report');
+  const report = await read(cluster, 'proxroll report --verbose');
   return [
     createVerdict('the run that reboots reports the CVEs as fixed', [
       ...findMissing(phase, /^finished$/),

@@ -2,6 +2,8 @@ import { Option, type Command } from 'commander';
 import { renderHtmlReport } from '../../report/html/html-report.ts';
 import { formatJsonOutput } from '../../report/json-output.ts';
 import { formatRunReport } from '../../report/run-report/text-report.ts';
+import { formatShortRunReport } from '../../report/run-report/short-report.ts';
+import { buildReportMessage } from '../output/report-message.ts';
 import { buildRunReport, type RunReport } from '../../report/run-report/run-report.ts';
 import { writeFileNamedOnCommandLine } from '../options/file-arguments.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
@@ -13,6 +15,7 @@ import { noRunOutput } from '../json/status.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface ReportOptions {
+  readonly verbose?: true;
   readonly json?: true;
   readonly html?: true;
   readonly output?: string;
@@ -23,10 +26,11 @@ export function addReportCommand(program: Command, session: CliSession): void {
     .command('report')
     .description('show what a run did on each machine (default: the latest run)')
     .argument('[run]', 'the run to report on: its id, the start or end of its id, or "latest"')
+    .option('--verbose', 'show every package, finding and step')
     .option('--json', 'print the result as JSON')
     .addOption(new Option('--html', 'print a self-contained HTML page').conflicts('json'))
-    .option('-o, --output <file>', 'write the report to this file')
-    .action(async (run: string | undefined, { json, html, output }: ReportOptions) => {
+    .option('-o, --output <file>', 'write the full report to this file')
+    .action(async (run: string | undefined, { verbose, json, html, output }: ReportOptions) => {
       const actions = await session.connectForRecords();
       const last = run === undefined ? (await actions.readRuns()).at(-1) : undefined;
       const name = run ?? (last?.kind === 'damaged' ? last.run : last?.state.run);
@@ -44,7 +48,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
       const { state, entries } = await actions.readRun(name);
       const isExecuting = state.phase === 'running' && reportServiceActivity(session, await readServiceActivity(actions));
       const report = buildRunReport(entries, await actions.readEarlierRuns(state.run), isExecuting);
-      await (json ? emitJson(reportOutput, report) : emit(render(report)));
+      await (json ? emitJson(reportOutput, report) : emit(await render(report)));
 
       async function emitJson<T>(type: JsonType<T>, value: T): Promise<void> {
         if (output === undefined) session.printJson(type, value);
@@ -60,9 +64,12 @@ export function addReportCommand(program: Command, session: CliSession): void {
         session.printNotice(`Written: ${output}`);
       }
 
-      function render(report: RunReport): string {
+      async function render(report: RunReport): Promise<string> {
         if (html) return renderHtmlReport(report);
-        return formatRunReport(report, output === undefined ? session.textOptions() : { width: 110, colour: false });
+        if (output !== undefined) return formatRunReport(report, { width: 110, colour: false });
+        const message = verbose ? undefined : buildReportMessage(state, await actions.readOpenProblems());
+        const options = session.textOptions();
+        return message === undefined ? formatRunReport(report, options) : formatShortRunReport(report, state, message, options);
       }
     });
 }

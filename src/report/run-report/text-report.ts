@@ -1,4 +1,4 @@
-/** Formats the report of a run as plain text for a terminal or a file. */
+/** Formats the full report of a run as plain text for a terminal or a file. */
 import { formatBytes, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { wrapSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
@@ -22,36 +22,50 @@ import {
   type ReportTable,
 } from './sections.ts';
 import { formatTable } from '../terminal/table.ts';
-import { createColourizer } from '../terminal/terminal.ts';
+import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 import { isRichText, joinText, listCommands, rich, type RichText } from '../../model/text/rich-text.ts';
 
-export function formatRunReport(report: RunReport, { width, colour }: TextOutputOptions): string {
+export function formatRunReport(report: RunReport, options: TextOutputOptions): string {
+  const { width, colour } = options;
   const colourize = createColourizer(colour);
-  const colourName = ({ good: 'green', warn: 'yellow', bad: 'red' } as const)[getReportTone(report)];
-  const { paused, down, drained } = report;
   const parts: readonly Omit<ReportSection, 'id'>[] = [
     ...buildUrgentReportSections(report),
     ...buildReportSections(report),
     { title: 'Steps', tables: [buildReportStepsTable(report)] },
   ];
   return [
-    ...wrapWithIndent('', `${report.cluster}: ${formatReportHeadline(report)}`, width).map((line) => colourize(colourName, line)),
-    ...wrapWithIndent('  ', `run ${report.run}, ${formatRunMetadata(report)}`, width),
-    ...listAuditLines(report).flatMap((line) => wrapWithIndent('  ', line, width)),
-    ...(report.settings === undefined ? [] : wrapSentence('  ', formatChangedSettings(report.settings), width)),
+    ...wrapWithIndent('', `${report.cluster}: ${formatReportHeadline(report)}`, width).map((line) =>
+      colourize(getReportColour(report), line),
+    ),
+    ...formatReportOrigin(report, '  ', width),
     ...(report.nodes.length === 0 ? [] : wrapWithIndent('  ', formatTotals(report), width)),
-    ...(paused === undefined
-      ? []
-      : formatTitledBlock(colourize('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width, drained))),
+    ...formatReportPause(report, options),
     ...parts.flatMap(({ title, tables, note = '' }) =>
       formatTitledBlock(colourize('bold', title), [
         ...tables.flatMap((table) => formatReportTable(table, width)),
         ...(note === '' ? [] : wrapWithIndent('  ', note, width)),
       ]),
     ),
+    ...(report.settings === undefined ? [] : ['', ...wrapSentence('', formatChangedSettings(report.settings), width)]),
     '',
   ].join('\n');
+}
+
+export function getReportColour(report: RunReport): TerminalColour {
+  return ({ good: 'green', warn: 'yellow', bad: 'red' } as const)[getReportTone(report)];
+}
+
+/** Says which run this is, when it ran, and who started and approved it. */
+export function formatReportOrigin(report: RunReport, indent: string, width: number): readonly string[] {
+  return [`run ${report.run}, ${formatRunMetadata(report)}`, ...listAuditLines(report)].flatMap((line) =>
+    wrapWithIndent(indent, line, width),
+  );
+}
+
+function formatReportPause({ paused, down, drained }: RunReport, { width, colour }: TextOutputOptions): readonly string[] {
+  if (paused === undefined) return [];
+  return formatTitledBlock(createColourizer(colour)('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width, drained));
 }
 
 function formatTotals({ totals, nodes, manualNode }: RunReport): string {

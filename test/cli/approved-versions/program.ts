@@ -37,7 +37,7 @@ export function readVersions({ world }: SimulatedProgram, machine: string, ...na
 }
 
 export async function readReport(program: SimulatedProgram): Promise<string> {
-  return (await program.calls(['report'])).out.replaceAll(/\s+/g, ' ');
+  return (await program.calls(['report', '--verbose'])).out.replaceAll(/\s+/g, ' ');
 }
 
 export async function sendNotice(program: SimulatedProgram): Promise<NotificationMessage> {

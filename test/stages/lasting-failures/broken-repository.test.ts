@@ -47,7 +47,7 @@ test('fails a guest that can use none of its repositories', async () => {
   const { apt, repositories } = site.getSystem(110);
   for (const { uri } of repositories) apt.brokenRepositories.set(uri, 'Temporary failure resolving the host');
   assert.deepEqual(await site.passNights(1), ['']);
-  assert.match(await site.print('report'), /apt-get update failed on ct 110/);
+  assert.match(await site.print('report', '--verbose'), /apt-get update failed on ct 110/);
 });
 
 test('an outage leaves the problem of a broken repository as it is', async () => {
