@@ -221,7 +221,9 @@ test('every link in the installed documents leads to an installed file', () => {
     execFileSync('bash', ['-c', mend.trim()], { cwd: root });
     const pages = [
       ...['README.md', 'SECURITY.md', 'TESTING.md'].map((name) => join(doc, name)),
-      ...readdirSync(join(doc, 'docs')).flatMap((name) => (name.endsWith('.md') ? [join(doc, 'docs', name)] : [])),
+      ...readdirSync(join(doc, 'docs'), { recursive: true, encoding: 'utf8' }).flatMap((name) =>
+        name.endsWith('.md') ? [join(doc, 'docs', name)] : [],
+      ),
     ];
     assert.ok(pages.length > 8);
     const dead = pages.flatMap((page) =>
