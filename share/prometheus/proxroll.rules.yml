@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: 'No patch run of {{ $labels.cluster }} has succeeded for {{ $value | humanizeDuration }}'
           description: 'A weekly run was missed, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll history, systemctl list-timers proxroll.timer'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/fix-is-missing{{ end }}'
 
       - alert: ProxrollStale
         expr: time() - proxroll_schedule_stale_timestamp_seconds > 0
@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: 'The schedule {{ $labels.schedule }} of {{ $labels.cluster }} should have succeeded {{ $value | humanizeDuration }} ago'
           description: 'Its run was missed, held up, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll status'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/fix-is-missing{{ end }}'
 
       - alert: ProxrollStale
         # The first rule has no time to count from until a run has succeeded.
@@ -29,7 +29,7 @@ groups:
         annotations:
           summary: 'No patch run of {{ $labels.cluster }} has succeeded yet'
           description: 'On the node where proxroll runs: proxroll status, systemctl list-timers proxroll.timer'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/fix-is-missing{{ end }}'
 
       - alert: ProxrollMetricsMissing
         # The first part notices the loss of one cluster among several. The delay covers the reboot of proxroll's own node.
@@ -39,7 +39,7 @@ groups:
         annotations:
           summary: 'Prometheus gets no metrics from proxroll{{ with $labels.cluster }} of {{ . }}{{ end }}'
           description: 'No other alert can fire. Check the node where proxroll runs, and its node_exporter'
-          runbook_url: '{{ with printf "max_over_time(proxroll_info{cluster=%q,web!=\"\"}[7d])" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "max_over_time(proxroll_info{cluster=%q,web!=\"\"}[7d])" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/metrics{{ end }}'
 
       - alert: ProxrollScheduleRefused
         expr: proxroll_schedule_start_refused == 1 unless proxroll_schedule_held_up == 1
@@ -48,7 +48,7 @@ groups:
         annotations:
           summary: 'The schedule {{ $labels.schedule }} of {{ $labels.cluster }} was not started'
           description: 'On the node where proxroll runs: proxroll status says why and what to do'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#3{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/problems{{ end }}'
 
       - alert: ProxrollFailed
         expr: proxroll_last_run_result{result="failed"} == 1
@@ -57,7 +57,7 @@ groups:
         annotations:
           summary: 'The patch run of {{ $labels.cluster }} ended with an error'
           description: 'On the node where proxroll runs: journalctl -u proxroll, then: proxroll resume'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#1{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/problems{{ end }}'
 
       - alert: ProxrollMachineFailed
         expr: proxroll_machine_failed == 1
@@ -66,7 +66,7 @@ groups:
         annotations:
           summary: '{{ $labels.machine }} of {{ $labels.cluster }} failed in its last patch run'
           description: 'On the node where proxroll runs: proxroll status says why and what to do; the next run tries it again'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#6{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/guest-is-down{{ end }}'
 
       - alert: ProxrollStartRefused
         expr: proxroll_start_refused_timestamp_seconds > (proxroll_last_run_start_timestamp_seconds or proxroll_start_refused_timestamp_seconds * 0)
@@ -75,7 +75,7 @@ groups:
         annotations:
           summary: 'A patch run of {{ $labels.cluster }} was not started'
           description: 'A check prevents it, or another run was in progress. On the node where proxroll runs: proxroll check'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#3{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/problems{{ end }}'
 
       - alert: ProxrollPaused
         expr: proxroll_run_paused == 1
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: 'The patch run of {{ $labels.cluster }} waits for you'
           description: '{{ range printf "proxroll_schedule_held_up{cluster=%q} == 1" $labels.cluster | query | sortByLabel "schedule" }}It holds up the schedule {{ .Labels.schedule }}. {{ end }}On the node where proxroll runs: proxroll status says why and what to do; then: proxroll resume'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#4{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/run-has-paused{{ end }}'
 
       - alert: ProxrollDrainLong
         expr: time() - proxroll_node_drained_since_timestamp_seconds > 3 * 86400
@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: '{{ $value }} temporary changes in {{ $labels.cluster }} are still in place, and no run is in progress'
           description: 'HA maintenance, noout, a guest on another node or the like. On the node where proxroll runs: proxroll changes lists them with the commands to undo them'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#4{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/commands/changes{{ end }}'
 
       - alert: ProxrollRunLong
         # The days that a node spends drained are not part of the run's work.
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: 'Security updates for {{ $labels.node }} of {{ $labels.cluster }} have been waiting for {{ $value | humanizeDuration }}'
           description: 'On the node where proxroll runs: proxroll updates {{ $labels.node }}'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#3{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/fix-is-missing{{ end }}'
 
       - alert: ProxrollFiguresOld
         expr: time() - proxroll_last_check_timestamp_seconds > 8 * 86400
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: 'The nodes of {{ $labels.cluster }} were last checked {{ $value | humanizeDuration }} ago'
           description: 'All other alerts rely on old metrics. To update them every hour: systemctl enable --now proxroll-metrics.timer'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/metrics{{ end }}'
 
       - alert: ProxrollCertificateExpires
         expr: proxroll_machine_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -175,7 +175,7 @@ groups:
         annotations:
           summary: '{{ $labels.machine }} of {{ $labels.cluster }} got worse on its new kernel'
           description: 'No other node gets that kernel. On the node where proxroll runs: proxroll check'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#node-health{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/bad-kernel{{ end }}'
 
       - alert: ProxrollMachineSecurityPending
         expr: time() - proxroll_updates_security_since_timestamp_seconds{stage!="pve"} > 7 * 86400 unless ignoring (work) proxroll_work_deadline_timestamp_seconds{work="security"} > time() unless on (cluster, machine) proxroll_machine_coverage{coverage=~"stopped|excluded|unsupported"}
@@ -184,7 +184,7 @@ groups:
         annotations:
           summary: 'Security updates for {{ $labels.machine }} of {{ $labels.cluster }} have been waiting for {{ $value | humanizeDuration }}'
           description: 'On the node where proxroll runs: proxroll updates'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/fix-is-missing{{ end }}'
 
       - alert: ProxrollFixOverdue
         expr: time() - proxroll_problem_since_timestamp_seconds{kind="overdue"} unless on (cluster, machine) (ALERTS{alertname=~"ProxrollMachineSecurityPending|ProxrollUpdatesUnknown"} or proxroll_support_end_timestamp_seconds < time() or label_replace(ALERTS{alertname="ProxrollSecurityPending"}, "machine", "$1", "node", "(.*)"))
@@ -193,7 +193,7 @@ groups:
         annotations:
           summary: '{{ $labels.machine }} of {{ $labels.cluster }} has been exposed for {{ $value | humanizeDuration }}'
           description: 'On the node where proxroll runs: proxroll status'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/fix-is-missing{{ end }}'
 
       - alert: ProxrollFixHeldBack
         expr: time() - proxroll_exposed_since_timestamp_seconds{reason=~"held|kept-back|withheld|left-out|kernel-pinned"} > 30 * 86400 unless on (cluster, machine) proxroll_machine_coverage{coverage=~"stopped|excluded|unsupported"}
@@ -202,7 +202,7 @@ groups:
         annotations:
           summary: 'A security fix for {{ $labels.machine }} of {{ $labels.cluster }} has been held back for {{ $value | humanizeDuration }}'
           description: 'On the node where proxroll runs: proxroll updates'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/fix-is-missing{{ end }}'
 
       - alert: ProxrollUpdateCommandPending
         expr: time() - proxroll_machine_update_command_pending_since_timestamp_seconds > 8 * 86400 unless ignoring (work) proxroll_work_deadline_timestamp_seconds{work="update-command"} > time()
@@ -211,7 +211,7 @@ groups:
         annotations:
           summary: 'The update command of {{ $labels.machine }} of {{ $labels.cluster }} has not succeeded for {{ $value | humanizeDuration }}'
           description: 'It has declined, has failed or was not run. On the node where proxroll runs: proxroll report'
-          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/update-applications{{ end }}'
 
       - alert: ProxrollOutOfSupport
         expr: proxroll_support_end_timestamp_seconds < time() unless on (cluster, machine) proxroll_machine_coverage{coverage="stopped"}

@@ -223,7 +223,7 @@ test('raises an alert for a single temporary change of any kind', { skip: missin
       summary: '1 temporary changes in homelab are still in place, and no run is in progress',
       description:
         'HA maintenance, noout, a guest on another node or the like. On the node where proxroll runs: proxroll changes lists them with the commands to undo them',
-      runbook_url: 'https://192.0.2.11:8006/pve-docs/proxroll.html#4',
+      runbook_url: 'https://192.0.2.11:8006/pve-docs/proxroll.html#docs/commands/changes',
     };
     const cases = {
       rule_files: [shipped('prometheus/proxroll.rules.yml')],
@@ -243,13 +243,13 @@ test('raises an alert for a single temporary change of any kind', { skip: missin
   }
 });
 
-test('every alert links to an existing runbook section', () => {
+test('every alert links to a part of the manual that is no exit code', () => {
   const rules = readFileSync(shipped('prometheus/proxroll.rules.yml'), 'utf8');
   const page = renderManual(shipped('..'));
   assert.match(readFileSync(shipped('../debian/rules'), 'utf8'), /dist\/manual\.html \S+\/usr\/share\/pve-docs\/proxroll\.html$/m);
-  const runbooks = [...rules.matchAll(/runbook_url: .*\/pve-docs\/proxroll\.html(?:#([\w./-]+))?\{\{ end \}\}'$/gm)];
+  const runbooks = [...rules.matchAll(/runbook_url: .*\/pve-docs\/proxroll\.html#([\w./-]{2,})\{\{ end \}\}'$/gm)];
   assert.equal(runbooks.length, rules.match(/- alert:/g)?.length);
-  for (const [, code] of runbooks) assert.ok(code === undefined || page.includes(` id="${code}">`), code);
+  for (const [, code] of runbooks) assert.ok(page.includes(` id="${code}">`), code);
 });
 
 /** Names of metrics in an expression of Prometheus. */

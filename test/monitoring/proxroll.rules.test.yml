@@ -42,7 +42,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab }
             exp_annotations:
               summary: Prometheus gets no metrics from proxroll of homelab
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/metrics
               description: No other alert can fire. Check the node where proxroll runs, and its node_exporter
       - alertname: ProxrollMetricsMissing
         eval_time: 8d
@@ -66,7 +66,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab, scope: first-run }
             exp_annotations:
               summary: No patch run of homelab has succeeded yet
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/fix-is-missing
               description: 'On the node where proxroll runs: proxroll status, systemctl list-timers proxroll.timer'
 
   - name: a certificate that clients are shown must be told two weeks before it expires
@@ -101,7 +101,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab }
             exp_annotations:
               summary: No patch run of homelab has succeeded for 8d 6h 0m 0s
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/fix-is-missing
               description: 'A weekly run was missed, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll history, systemctl list-timers proxroll.timer'
       - alertname: ProxrollFiguresOld
         eval_time: 9d
@@ -109,7 +109,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab }
             exp_annotations:
               summary: The nodes of homelab were last checked 9d 0h 0m 0s ago
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/metrics
               description: 'All other alerts rely on old metrics. To update them every hour: systemctl enable --now proxroll-metrics.timer'
 
   - name: a reboot that no coming run will do must be told after a day, of a node and of any other machine
@@ -148,7 +148,7 @@ tests:
           - exp_labels: { severity: critical, cluster: homelab, result: failed }
             exp_annotations:
               summary: The patch run of homelab ended with an error
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#1
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/problems
               description: 'On the node where proxroll runs: journalctl -u proxroll, then: proxroll resume'
 
   - name: a guest that failed must be told by its name until it gets through
@@ -166,7 +166,7 @@ tests:
           - exp_labels: { severity: critical, cluster: homelab, stage: guests, machine: ct 110 (dns1) }
             exp_annotations:
               summary: ct 110 (dns1) of homelab failed in its last patch run
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#6
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/guest-is-down
               description: 'On the node where proxroll runs: proxroll status says why and what to do; the next run tries it again'
 
   - name: an update command that declines twice in a row must raise an alert, but not one that succeeds a week later
@@ -185,7 +185,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab, stage: guests, machine: ct 110 (dns1) }
             exp_annotations:
               summary: The update command of ct 110 (dns1) of homelab has not succeeded for 9d 0h 0m 0s
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/update-applications
               description: 'It has declined, has failed or was not run. On the node where proxroll runs: proxroll report'
 
   - name: a start that was refused must be told, with and without an earlier run, until a run begins
@@ -203,12 +203,12 @@ tests:
           - exp_labels: { severity: warning, cluster: never }
             exp_annotations: &refused
               summary: A patch run of never was not started
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#3
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/problems
               description: 'A check prevents it, or another run was in progress. On the node where proxroll runs: proxroll check'
           - exp_labels: { severity: warning, cluster: since }
             exp_annotations:
               summary: A patch run of since was not started
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#3
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/problems
               description: 'A check prevents it, or another run was in progress. On the node where proxroll runs: proxroll check'
       - alertname: ProxrollStartRefused
         eval_time: 3h
@@ -233,7 +233,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab }
             exp_annotations:
               summary: The patch run of homelab waits for you
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#4
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/run-has-paused
               description: 'On the node where proxroll runs: proxroll status says why and what to do; then: proxroll resume'
       - alertname: ProxrollLoanOutstanding
         eval_time: 1h
@@ -241,7 +241,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab }
             exp_annotations:
               summary: 3 temporary changes in homelab are still in place, and no run is in progress
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#4
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/commands/changes
               description: 'HA maintenance, noout, a guest on another node or the like. On the node where proxroll runs: proxroll changes lists them with the commands to undo them'
 
   - name: a drained node raises no alert about the run, and one of its own after three days
@@ -319,7 +319,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab, node: pve3 }
             exp_annotations:
               summary: Security updates for pve3 of homelab have been waiting for 8d 0h 0m 0s
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#3
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/fix-is-missing
               description: 'On the node where proxroll runs: proxroll updates pve3'
   - name: a node that got worse must be named until it has recovered
     interval: 5m
@@ -333,7 +333,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab, stage: pve, machine: pve3, status: got-worse }
             exp_annotations:
               summary: pve3 of homelab got worse on its new kernel
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#node-health
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/bad-kernel
               description: 'No other node gets that kernel. On the node where proxroll runs: proxroll check'
       - { alertname: ProxrollNodeGotWorse, eval_time: 2h }
   - name: an old exposure raises an alert, unless the guest is stopped
@@ -357,7 +357,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab, machine: nas, kind: overdue }
             exp_annotations:
               summary: nas of homelab has been exposed for 1h 0m 0s
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/fix-is-missing
               description: 'On the node where proxroll runs: proxroll status'
       - alertname: ProxrollFixHeldBack
         eval_time: 1h
@@ -365,7 +365,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab, machine: nas, reason: held }
             exp_annotations:
               summary: A security fix for nas of homelab has been held back for 30d 0h 30m 0s
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/fix-is-missing
               description: 'On the node where proxroll runs: proxroll updates'
   - name: an overdue fix raises no second alert for a machine
     interval: 5m
@@ -414,7 +414,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab, stage: machines, machine: nas }
             exp_annotations:
               summary: Security updates for nas of homelab have been waiting for 8d 0h 0m 0s
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/fix-is-missing
               description: 'On the node where proxroll runs: proxroll updates'
       - alertname: ProxrollOutOfSupport
         eval_time: 8d
@@ -439,7 +439,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab }
             exp_annotations:
               summary: No patch run of homelab has succeeded for 9d 0h 0m 0s
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/fix-is-missing
               description: 'A weekly run was missed, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll history, systemctl list-timers proxroll.timer'
 
   - name: a schedule of the nodes becomes stale at its own time, while the nightly one keeps succeeding
@@ -458,7 +458,7 @@ tests:
           - exp_labels: { severity: warning, scope: schedule, cluster: homelab, schedule: nodes }
             exp_annotations:
               summary: The schedule nodes of homelab should have succeeded 1d 0h 0m 0s ago
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/fix-is-missing
               description: 'Its run was missed, held up, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll status'
 
   - name: a refused schedule is named, and a paused run names the schedules that it holds up
@@ -475,7 +475,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab, schedule: nightly }
             exp_annotations:
               summary: The schedule nightly of homelab was not started
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#3
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/problems
               description: 'On the node where proxroll runs: proxroll status says why and what to do'
       - { alertname: ProxrollScheduleRefused, eval_time: 2h }
       - alertname: ProxrollPaused
@@ -484,7 +484,7 @@ tests:
           - exp_labels: { severity: warning, cluster: homelab }
             exp_annotations:
               summary: The patch run of homelab waits for you
-              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#4
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/run-has-paused
               description: 'It holds up the schedule nightly. On the node where proxroll runs: proxroll status says why and what to do; then: proxroll resume'
   - name: pending work must wait for the run that is responsible for it
     interval: 5m
