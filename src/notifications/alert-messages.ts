@@ -1,5 +1,7 @@
 /** Builds the notifications that problems have begun, are still open, or have ended. */
 import type { Alarm, NotificationFact, NotificationMessage } from '../model/notifications/message.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import { findHowTo, type HowTo } from '../model/records/how-to.ts';
 import { formatAdviceLine } from '../model/text/advice-steps.ts';
 import { pluralize } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
@@ -56,6 +58,7 @@ export function buildAlertNotifications(
         text: rich`To see all open problems, run: ${cmd`proxroll status`}`,
         facts,
         plain,
+        ...omitUndefined({ howTo: isOpen ? findHowToOfAlerts(alerts) : undefined }),
         followsUp: listAlarms(alerts),
       },
     ];
@@ -71,6 +74,11 @@ export function buildAlertNotifications(
     ...build('new', begun, describeOpenAlerts(begun, atMs)),
     ...build('still open', reminders, describeReminders(reminders, atMs)),
   ];
+}
+
+function findHowToOfAlerts(alerts: readonly Alert[]): HowTo | undefined {
+  const hasPause = alerts.some(({ source }) => source === 'pause');
+  return findHowTo(alerts.flatMap(({ problem }) => problem ?? [])) ?? (hasPause ? 'run-has-paused' : undefined);
 }
 
 function describeOpenAlert({ subject, label, sinceMs, detail, steps = [] }: Alert, atMs: number): NotificationFact {

@@ -10,6 +10,7 @@ import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts'
 import { buildMachineStatusRows, type MachineStatusRow } from '../report/status/machine-rows.ts';
 import { listGuestsStoppedByRun, getMachineResult, formatMachineResult } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
+import { getHowToAnchor } from '../model/records/how-to.ts';
 import { isChangeInPlace } from '../model/run/temporary-change.ts';
 import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
 
@@ -76,14 +77,14 @@ export function listGuestsDownNotificationFacts(state: RunState): readonly NameV
 }
 
 /**
- * Adds links to proxroll's web page, to the troubleshooting advice for the message's code, and to the node's shell. The last message of
+ * Adds links to proxroll's web page, to the part of the manual that helps with the message, and to the node's shell. The last message of
  * a run also says in its text where the report is, because not every receiver can show links.
  *
  * @param web - The URL of the Proxmox VE web interface. Without it, no links are added.
  * @param hasPage - Whether proxroll's own web page is enabled.
  */
 export function addNotificationLinks(message: NotificationMessage, web: string | undefined, hasPage = false): NotificationMessage {
-  const { code, run, host } = message;
+  const { run, host } = message;
   const page = web === undefined || !hasPage ? undefined : buildPageLink(message, getWebUiUrl(web));
   const withReport = hasReport(message)
     ? addNotificationFact(
@@ -92,14 +93,25 @@ export function addNotificationLinks(message: NotificationMessage, web: string |
       )
     : message;
   if (web === undefined) return withReport;
+  const anchor = findManualAnchor(message);
   const links = [
     ...(page === undefined ? [] : [page]),
-    // The entry of an exit code covers many problems, and may contradict the message's own advice.
-    ...(code === undefined || /^\d$/.test(code) ? [] : [{ label: 'What to do', url: `${getManualUrl(web)}#${encodeURIComponent(code)}` }]),
+    ...(anchor === undefined
+      ? []
+      : [{ label: anchor === getHowToAnchor('skip-a-run') ? 'How to skip it' : 'What to do', url: `${getManualUrl(web)}#${anchor}` }]),
     // This URL fragment opens the node's Shell tab. Source: StateProvider.js in pve-manager.
     ...(run === undefined ? [] : [{ label: `Shell on ${host}`, url: `${web}/#v1:0:=${encodeURIComponent(`node/${host}`)}:4:=jsconsole` }]),
   ];
   return links.length === 0 ? withReport : { ...withReport, links };
+}
+
+/** The entry of an exit code is never linked, because it covers many problems and may contradict the message's own advice. */
+function findManualAnchor({ kind, severity, code, howTo }: NotificationMessage): string | undefined {
+  if (howTo !== undefined) return getHowToAnchor(howTo);
+  if (code === 'exposure') return severity === 'info' ? undefined : getHowToAnchor('fix-is-missing');
+  if (code !== undefined && !/^\d$/.test(code)) return encodeURIComponent(code);
+  if (kind === 'paused' || code === '4') return getHowToAnchor('run-has-paused');
+  return kind === 'planned' ? getHowToAnchor('skip-a-run') : undefined;
 }
 
 function buildPageLink(message: NotificationMessage, pageUrl: string): NotificationLink {

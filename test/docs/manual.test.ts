@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { renderManual } from '../../docgen/manual/manual.ts';
 import { renderPage } from '../../docgen/manual/page.ts';
 import { getProblemExplanationsByCode } from '../../src/cli/commands/explain.ts';
+import { getHowToAnchor, howTos } from '../../src/model/records/how-to.ts';
 import { skipUnlessInstalled } from '../support/required-programs.ts';
 import { launchBrowser } from '../web/browser.ts';
 
@@ -37,6 +38,10 @@ test('every link within the manual has exactly one target', () => {
 
 test('every code that proxroll explains is an anchor', () => {
   assert.deepEqual(listMissing(getProblemExplanationsByCode().keys()), []);
+});
+
+test('every how-to that a message or the web UI links to is an anchor', () => {
+  assert.deepEqual(listMissing(howTos.map(getHowToAnchor)), []);
 });
 
 test(

@@ -23,6 +23,10 @@ test('a card shows the age, the cause and the first step, and folds the rest awa
   );
 });
 
+test('the card of a guest links to its how-to', () => {
+  assert.match(renderProblemCards([{ ...problem, vmid: 101 }], 0).source, /<a href="\/manual#docs\/how-to\/guest-is-down"[^>]*>What to do/);
+});
+
 test('the card of an excluded machine says that it is not watched, and does not advise a refresh', () => {
   const { source } = renderProblemCards([{ ...problem, isUnwatched: true }], 0);
   assert.match(source, /nas needs repair \(no longer watched\)/);

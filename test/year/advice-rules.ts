@@ -1,4 +1,5 @@
 /** Judges the commands that the literal owner has typed, and the links of the messages. */
+import { getHowToAnchor, howTos } from '../../src/model/records/how-to.ts';
 import { getProblemExplanationsByCode } from '../../src/cli/commands/explain.ts';
 import { isResignation, isView } from './advice-reading.ts';
 import { holdsAt, isNode, type Observations, type Occurrence, type Sample, type TypedCommand } from './observations.ts';
@@ -58,7 +59,10 @@ export function listUnhelpfulLinks({ messages }: Observations): readonly Occurre
   const explanations = getProblemExplanationsByCode();
   return messages.flatMap(({ atMs, subject, mail }) => {
     const code = /^What to do: \S+#(.*)$/m.exec(mail)?.[1];
-    return code === undefined || (explanations.has(code) && !/^\d$/.test(code)) ? [] : { atMs, text: `#${code} in "${subject}"` };
+    const isHowTo = howTos.some((page) => getHowToAnchor(page) === code);
+    return code === undefined || isHowTo || (explanations.has(code) && !/^\d$/.test(code))
+      ? []
+      : { atMs, text: `#${code} in "${subject}"` };
   });
 }
 

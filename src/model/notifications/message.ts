@@ -1,5 +1,6 @@
 /** Types and formatting for notifications. `receiver.ts` describes where they are sent. */
 import { toSingleLineText, toSingleLine, stripControlCharacters } from '../text/untrusted-text.ts';
+import type { HowTo } from '../records/how-to.ts';
 import type { NamedMachineOutcome, RunOutcome } from '../run/outcome.ts';
 import type { AdviceStep } from '../text/advice-steps.ts';
 import { replaceInText, type RichText } from '../text/rich-text.ts';
@@ -70,6 +71,8 @@ export interface NotificationMessage {
   readonly reportUrl?: string;
   /** The code of the failed check, the pause or the exit status. `proxroll explain` documents each code. */
   readonly code?: string;
+  /** The page of the manual for the message's problems. Its link replaces that of the code. */
+  readonly howTo?: HowTo;
   readonly links?: readonly NotificationLink[];
   /** Set, with `machines`, if the message says that a run has paused or ended. */
   readonly runOutcome?: RunOutcome;

@@ -1,4 +1,5 @@
 /** Renders the small elements that several views share. */
+import { manualPagePath } from '../../model/network/address.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
@@ -68,4 +69,8 @@ export function formatRoughDuration(ms: number): string {
 export function formatAge(atMs: number, nowMs: number): string {
   if (Math.abs(nowMs - atMs) < 60_000) return 'just now';
   return atMs > nowMs ? `in ${formatRoughDuration(atMs - nowMs)}` : `${formatRoughDuration(nowMs - atMs)} ago`;
+}
+
+export function renderManualLink(anchor: string): SafeHtml {
+  return markup`<a href="${manualPagePath}#${anchor}" target="_blank">What to do</a>`;
 }

@@ -1,11 +1,12 @@
 /** Renders the open problems of the machines. */
+import { findHowTo, getHowToAnchor } from '../../../model/records/how-to.ts';
 import { omitRepeatedProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
 import { renderAdvice, renderAdviceAsSentence } from '../../../report/html/advice.ts';
 import { emptyHtml, markup, type SafeHtml } from '../../../report/html/markup.ts';
 import type { AccountPermissions } from '../../auth/permissions.ts';
 import { restrictProblems } from '../../auth/visible-inventory.ts';
 import type { WebUiViewData } from '../../page-data.ts';
-import { renderNote, type Tone } from '../components.ts';
+import { renderManualLink, renderNote, type Tone } from '../components.ts';
 import { describeShownProblem } from '../../../report/status/dismissal-text.ts';
 import { formatPastTime } from '../../../report/status/past-times.ts';
 import { formatAdviceLine } from '../../../model/text/advice-steps.ts';
@@ -44,8 +45,10 @@ export function renderProblemCards(problems: readonly MachineProblem[], nowMs: n
 
 function renderCard(problem: MachineProblem, nowMs: number, isOpen: boolean, more = emptyHtml): SafeHtml {
   const { headline, details, advice } = describeShownProblem(problem, nowMs);
+  const howTo = findHowTo([problem]);
+  const link = howTo === undefined ? emptyHtml : markup`<p>${renderManualLink(getHowToAnchor(howTo))}</p>`;
   return markup`<details class="note problem ${getProblemTone(problem)}"${isOpen ? markup` open` : emptyHtml}><summary>${headline}</summary>
-    <p>${details.join(' ')}</p><p>${renderAdvice(formatInstructionLine(advice))}</p>
+    <p>${details.join(' ')}</p><p>${renderAdvice(formatInstructionLine(advice))}</p>${link}
     <small>${problem.machine}, since ${formatPastTime(problem.sinceMs, nowMs)}</small>${more}</details>`;
 }
 

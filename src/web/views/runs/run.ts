@@ -14,7 +14,7 @@ import { buildClusterMap, type ClusterMap } from '../node-cards/cluster-map-data
 import type { DisplayedRun, WebUiViewData } from '../../page-data.ts';
 import { createCancelButton, renderButtons, type Button, type WebUiUser } from '../buttons.ts';
 import { renderClusterMap } from '../node-cards/node-cards.ts';
-import { renderHeading, renderSmall, renderTiles, type Tile } from '../components.ts';
+import { renderHeading, renderManualLink, renderSmall, renderTiles, type Tile } from '../components.ts';
 import type { HomePageSections } from '../live-sections.ts';
 import { renderMachineList } from './machine-list.ts';
 import { findNextWindowOpening } from '../plan/plan-buttons.ts';
@@ -128,7 +128,7 @@ function renderPausedRun(run: DisplayedRun, pause: RecordedPause, map: ClusterMa
     title: String(wasRequested ? 'The run is paused' : toSentence(headline, run)),
     explanation: wasRequested
       ? emptyHtml
-      : markup`<p>${toSentence(evidence, run)}</p><p class="advice">${renderAdvice(toSentence(advice, run))}</p>`,
+      : markup`<p>${toSentence(evidence, run)}</p><p class="advice">${renderAdvice(toSentence(advice, run))}</p><p>${renderManualLink(code)}</p>`,
     buttons: renderButtons(viewer, createResumeButton(state, pause, data), createCancelButton(state)),
   })}
     ${renderTiles('phrases', [outages, summarizeUrgency(pause, outages.tone !== undefined), { label: 'Progress', value: formatProgress(run) }])}${renderWaitingSchedules(data, true)}`;
