@@ -20,6 +20,7 @@ import { Exit } from './errors/exit-codes.ts';
 import type { CliActions } from './interfaces.ts';
 import type { CliSession } from './session.ts';
 import { cmd, rich } from '../model/text/rich-text.ts';
+import { listDiscoveredMachines, listMeanings } from '../engine/targets/machine-names.ts';
 
 /**
  * Prints for each schedule whether its plan was sent, and why.
@@ -72,6 +73,7 @@ async function announceNextRun(
     return `${start}; its plan has already been sent, or there was nothing to send`;
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return String(formatHoldStatus(hold));
+  if (status?.isOnHold === true) return 'no plan was sent, because its next run is on hold';
   const blockingRun = await findBlockingRun(actions, name, 'timer');
   const drained = blockingRun?.state && findDrainedNode(blockingRun.state);
   if (drained !== undefined) return `no plan was sent, because ${formatSuspendedRunsNotice(drained.node)}`;
@@ -112,7 +114,8 @@ async function announceNextRun(
   ];
   const approval =
     isNew && triggerRequiresPlanApproval({ kind: 'timer' }, config) ? { approval: await getPlanApprovalStatus(actions, config, plan) } : {};
-  const run = { startsMs, plan, findings: obstacles, ...approval, earlier: await actions.readEarlierRuns('') };
+  const isNameShared = listMeanings(name, listDiscoveredMachines(config, cluster).machines).length > 0;
+  const run = { startsMs, isNameShared, plan, findings: obstacles, ...approval, earlier: await actions.readEarlierRuns('') };
   const isSent = await actions.announceRun(name, startsMs, { run, cluster });
   return isSent ? `${start}; its plan was sent` : `${start}; its plan was not sent, because it says nothing new`;
 }

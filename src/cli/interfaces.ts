@@ -59,6 +59,7 @@ import type { PlannedGuestRollback } from '../engine/start-and-resume/begin-gues
 import type { NodeProbe } from '../engine/paused-runs/returned-node.ts';
 import type { MachineList } from '../engine/targets/machine-names.ts';
 import type { PatchingExplanation } from './actions/explain-patching.ts';
+import type { changeScheduleHolds, ScheduleHold } from '../model/holds-and-freezes/schedule-hold.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback' | 'guestRollback'> {
@@ -351,6 +352,8 @@ export interface CliActions {
    * @throws CommandRefusedError if the node does not exist.
    */
   unhold(node: string | undefined): Promise<void>;
+  /** Adds a hold to a schedule, or releases all that it has. */
+  changeScheduleHold(name: string, change: ScheduleHold | 'release'): Promise<ReturnType<typeof changeScheduleHolds>>;
   /** @throws CommandRefusedError if the list is damaged or cannot be read. */
   listRejections(): Promise<readonly Rejection[]>;
   /**

@@ -1,11 +1,11 @@
 /** Shows and checks when the timer starts runs, and passes the `schedule` setting on to systemd. */
 import {
   listConfiguredTimes,
-  enableTimerCommand,
   findScheduleWindowIssues,
   findTimerIssues,
   findTimerWindowIssues,
   getConfiguredCalendars,
+  getTimerOnCommand,
   isScheduleApplied,
   isTimerOverridden,
   listPackagedStartsMs,
@@ -27,8 +27,12 @@ import { findNextStartMs } from '../model/schedules/schedule-times.ts';
 import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { formatNextRunNote } from '../report/status/schedules.ts';
 import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
+import { describeScheduleHold, formatScheduleRelease, listOpenHolds } from '../model/holds-and-freezes/schedule-hold.ts';
+import { defaultScheduleName } from '../model/schedules/run-schedule.ts';
 
-export const timerOffWarning = rich`The timer is off. To turn it on, run: ${enableTimerCommand}`;
+export function describeTimerOff(command: RichText): RichText {
+  return rich`The timer is off. To turn it on, run: ${command}`;
+}
 
 export interface NextScheduledRun {
   /** When the timer fires next. It is missing if the timer is off or could not be read. */
@@ -68,7 +72,11 @@ export async function describeNextScheduledRun(
   if (!timer.known) return warnOfTimer(`The next scheduled run is unknown: ${timer.why}`);
   const config = await session.config();
   const { isActive, nextStartMs, hasIntervals } = timer.value;
-  if (!isActive) return { notes: [rich`No run is scheduled. To turn the timer on: ${enableTimerCommand}`], warnings: [timerOffWarning] };
+  if (!isActive)
+    return {
+      notes: [rich`No run is scheduled. To turn the timer on: ${getTimerOnCommand(config)}`],
+      warnings: [describeTimerOff(getTimerOnCommand(config))],
+    };
   const issues = findTimerIssues(config, timer.value).map(({ headline }) => capitalizeSentence(headline));
   if (nextStartMs === undefined)
     return { ...warnOfTimer(formatNextStart(undefined, config), ...issues), ...(hasIntervals ? {} : { neverFires: true }) };
@@ -116,6 +124,7 @@ export async function findScheduleIssues(session: CliSession, config: Config): P
   const result = await readTimer(session);
   const timer = result?.known === true ? result.value : undefined;
   const issues = [...(await findStartTimeIssues(session, config, nowMs)), ...(timer === undefined ? [] : findTimerIssues(config, timer))];
+  if (timer?.isActive === true) issues.push(...(await listHoldIssues(session, nowMs)));
   if (result?.known === false)
     issues.push({ severity: 'note', key: 'schedule', headline: `the timer could not be checked: ${result.why}` });
   if (timer !== undefined && isTimerOverridden(timer)) {
@@ -124,6 +133,23 @@ export async function findScheduleIssues(session: CliSession, config: Config): P
     return [...issues, ...findTimerWindowIssues(config, timer, startsMs.flat())];
   }
   return hasTimes ? issues : [...issues, ...findTimerWindowIssues(config, timer, listPackagedStartsMs(nowMs))];
+}
+
+async function listHoldIssues(session: CliSession, nowMs: number): Promise<readonly ScheduleIssue[]> {
+  try {
+    const statuses = (await (await session.connectWithoutSecrets()).readSchedules({ includesOnlySchedule: true })) ?? [];
+    return statuses.flatMap(({ name, holds = [] }) =>
+      listOpenHolds(holds, nowMs).map((hold): ScheduleIssue => ({
+        severity: 'note',
+        key: name === defaultScheduleName ? 'schedule' : `schedules.${name}`,
+        headline: rich`${describeScheduleHold(name, hold, nowMs)}; ${formatScheduleRelease(name, [hold])}`,
+      })),
+    );
+  } catch (error) {
+    // Anybody may check a file, but only root may read the holds.
+    if (error instanceof CommandRefusedError) return [];
+    throw error;
+  }
 }
 
 /** Each schedule is compared with its own windows. */

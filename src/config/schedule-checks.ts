@@ -27,6 +27,11 @@ export const packagedCalendar = 'Sun *-*-* 04:00:00';
 
 export const enableTimerCommand = cmd`systemctl enable --now proxroll.timer`;
 
+/** Without a schedule, the timer alone would patch and reboot everything on Sundays, so `setup` asks first. */
+export function getTimerOnCommand(config: ScheduleConfig): RichText {
+  return listConfiguredTimes(config).length === 0 ? cmd`proxroll setup` : enableTimerCommand;
+}
+
 /** The timer is stopped for the change, because a running timer may fire at once when its times change. */
 const revertTimerCommand = rich`${cmd`systemctl stop proxroll.timer`}; ${cmd`systemctl revert proxroll.timer`}; ${cmd`systemctl start proxroll.timer`}`;
 
@@ -111,7 +116,9 @@ export function findTimerWindowIssues(
   if (timer?.hasIntervals === true || compareWithWindows(startsMs.map(createWallClock(config.time_zone)), config) !== 'none') return [];
   const isOverridden = timer !== undefined && isTimerOverridden(timer);
   const when = isOverridden ? formatTimerTriggers(timer) : 'Sunday at 04:00 by default';
-  const fix = isOverridden ? 'change windows, or the timer: systemctl edit proxroll.timer' : 'set schedule to a time inside a window';
+  const fix = isOverridden
+    ? 'change windows, or the timer: systemctl edit proxroll.timer'
+    : 'add an entry to schedules with a time inside a window';
   const headline = `the timer can never start a run, because no window is open when it fires (${when}); ${fix}`;
   // If the timer is inactive, this is only a note, because the maintenance windows may be meant for manual runs alone.
   return [{ severity: timer?.isActive === true ? 'error' : 'note', key: 'windows', headline }];

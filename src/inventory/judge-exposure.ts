@@ -6,7 +6,7 @@ import { readInventory } from '../engine/inventory/inventory-file.ts';
 import { readScheduleStatuses } from '../engine/schedules/schedule-statuses.ts';
 import { getLocalShell, readTimerState, type ScheduleEnvironment } from '../engine/schedules/timer-state.ts';
 import { readClusterHoldFile } from '../engine/turn-permission/cluster-hold.ts';
-import { parseHoldPeriods } from '../model/holds-and-freezes/holds-and-freezes.ts';
+import { findFirstUnheldMs, parseHoldPeriods } from '../model/holds-and-freezes/holds-and-freezes.ts';
 import { listCauseDetails } from '../model/inventory/dismissals.ts';
 import { listExposures } from '../model/inventory/exposure.ts';
 import { explainExposure, explainMissingRefresh } from '../model/inventory/exposure-advice.ts';
@@ -20,6 +20,7 @@ import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { ignoreDiskFullError } from '../ports/store.ts';
 import { deleteEndedDismissals } from './update-dismissals.ts';
 import { findAwaitedMachine, readAwaitedGuest, readPausedRuns } from './waiting-machines.ts';
+import { isHeldWithoutEnd, omitEndlessHolds } from '../model/holds-and-freezes/schedule-hold.ts';
 
 const maxRememberedApprovals = 10;
 const maxSummaryLength = 400;
@@ -83,12 +84,18 @@ async function judgeRows(
         return [name, [...known].slice(-maxRememberedApprovals)];
       }),
   );
-  const schedules = listSchedules(config).map((schedule) => ({
-    ...schedule,
-    approvalsMs: approvalsMs[schedule.name],
-    status: statuses.find(({ name }) => name === schedule.name),
-    findStartAfter: hasOtherTimes ? (ms: number) => ms + maxUnknownIntervalMs : createStartFinder(schedule),
-  }));
+  const schedules = listSchedules(config).map((schedule) => {
+    const status = statuses.find(({ name }) => name === schedule.name);
+    const { holds = [] } = status ?? {};
+    const findStartAfter = hasOtherTimes ? (ms: number) => ms + maxUnknownIntervalMs : createStartFinder(schedule);
+    return {
+      ...schedule,
+      approvalsMs: approvalsMs[schedule.name],
+      status,
+      isHeldWithoutEnd: isHeldWithoutEnd(holds, nowMs),
+      findStartAfter: (ms: number) => findFirstUnheldMs(undefined, findStartAfter(ms), findStartAfter, omitEndlessHolds(holds)),
+    };
+  });
   const timetable = JSON.stringify([isTimerOn, schedules.map(({ times, settings }) => [times, settings])]);
   const { runs: pausedRuns, findForRow: findReservation } = await readPausedRuns(ports.store);
   const awaitedGuest = await readAwaitedGuest(ports.store);
@@ -158,7 +165,8 @@ function createStartFinder({ times, config }: Schedule): (ms: number) => number 
   };
 }
 
-type KnownSchedule = Schedule & Pick<MachineSchedule, 'findStartAfter' | 'approvalsMs'> & { readonly status: ScheduleStatus | undefined };
+type KnownSchedule = Schedule &
+  Pick<MachineSchedule, 'findStartAfter' | 'approvalsMs' | 'isHeldWithoutEnd'> & { readonly status: ScheduleStatus | undefined };
 
 function applyToMachine(schedule: KnownSchedule, row: InventoryRow, reservedBy: HoldingRun | undefined): readonly MachineSchedule[] {
   const { name, settings, config, status, findStartAfter, approvalsMs } = schedule;
@@ -175,6 +183,7 @@ function applyToMachine(schedule: KnownSchedule, row: InventoryRow, reservedBy: 
       restarts: (row.kind === 'node' ? getNodeSettings(config, row.name) : settings)?.reboot !== 'never',
       findStartAfter,
       approvalsMs,
+      isHeldWithoutEnd: schedule.isHeldWithoutEnd,
       continuesAtMs: resumesAtMs <= staleAtMs ? resumesAtMs : undefined,
       obstacle: heldUpBy === undefined ? (hasFailed ? 'not-started' : undefined) : holdUp,
     },

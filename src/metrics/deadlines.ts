@@ -7,6 +7,8 @@ import type { ClusterMetrics, WorkDeadline } from '../model/metrics.ts';
 import { unknownValue } from '../model/query-result.ts';
 import { findNextStartMs } from '../model/schedules/schedule-times.ts';
 import type { RunConfig } from '../config/run-config.ts';
+import { findFirstUnheldMs } from '../model/holds-and-freezes/holds-and-freezes.ts';
+import { omitEndlessHolds } from '../model/holds-and-freezes/schedule-hold.ts';
 
 /** A run has this long after its start, as it has before its schedule becomes stale. */
 const graceMs = 86_400_000;
@@ -32,7 +34,9 @@ export function addDeadlinesToMetrics(
   const startsMs = new Map<string, number>();
   const findDeadlineMs = ({ name, times }: Schedule, sinceMs: number): number => {
     const key = `${name}/${sinceMs}`;
-    const startMs = startsMs.get(key) ?? findNextStartMs(times, config.time_zone, sinceMs) ?? Infinity;
+    const findNextMs = (afterMs: number): number => findNextStartMs(times, config.time_zone, afterMs) ?? Infinity;
+    const holds = metrics.schedules?.find((status) => status.name === name)?.holds ?? [];
+    const startMs = startsMs.get(key) ?? findFirstUnheldMs(undefined, findNextMs(sinceMs), findNextMs, omitEndlessHolds(holds));
     startsMs.set(key, startMs);
     // A run that waits for its second window has not passed yet.
     const waiting = metrics.schedules?.find((status) => status.name === name && status.resumesAtMs !== undefined);

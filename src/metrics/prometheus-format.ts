@@ -119,6 +119,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   perSchedule('start_refused', "Whether the timer's last attempt to start the schedule was refused.", ({ notStarted }) =>
     toFlag(notStarted !== undefined && notStarted.state !== 'waiting'),
   );
+  perSchedule('hold', 'Whether a hold on the schedule skips its next start.', ({ isOnHold }) => toFlag(isOnHold === true));
   perSchedule('held_up', 'Whether a paused run or a drained node keeps the schedule from starting.', ({ heldUpBy }) =>
     toFlag(heldUpBy !== undefined),
   );

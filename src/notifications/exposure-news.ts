@@ -39,6 +39,7 @@ const toleranceMs = 2 * 3_600_000;
 /** The owner has just set a hold, and a run has just warned of a waiting restart. */
 const daysBeforeFirstMessage: Partial<Record<ExposureCause, number>> = {
   'cluster-hold': 3,
+  'schedule-hold': 3,
   'machine-hold': 3,
   rejected: 3,
   'manual-restart': 30,

@@ -32,7 +32,8 @@ import {
 } from '../model/plan/left-by-approval.ts';
 import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
 import { isSecurityUpdate, type WithholdingCause } from '../model/packages/package-set.ts';
-import { fromLocalTime, getLocalDay } from '../model/time/time-zone.ts';
+import { formatScheduleHoldCommand } from '../model/holds-and-freezes/schedule-hold.ts';
+import { getScheduleName } from '../model/schedules/run-schedule.ts';
 import { formatWorkload, endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../model/guests/backup-job.ts';
 import { cmd, joinText, rich } from '../model/text/rich-text.ts';
@@ -57,6 +58,8 @@ export interface PlanApprovalStatus {
 
 export interface UpcomingRun {
   readonly startsMs: number;
+  /** True if a node or guest has the name of the run's schedule. */
+  readonly isNameShared?: boolean;
   readonly plan: Plan;
   /** The current findings, some of which may block the run. */
   readonly findings: readonly Finding[];
@@ -79,7 +82,7 @@ function toContent(lead: readonly Paragraph[], lines: readonly NoticeLine[]): Pi
 export function buildUpcomingRunNotification(
   origin: Pick<NotificationMessage, 'cluster' | 'host'>,
   atMs: number,
-  { startsMs, plan, findings, approval, earlier }: UpcomingRun,
+  { startsMs, isNameShared, plan, findings, approval, earlier }: UpcomingRun,
 ): NotificationMessage {
   const { nodePlans, machines = [] } = plan;
   const base = { ...origin, ...omitUndefined({ schedule: plan.schedule?.name }), atMs, kind: 'planned' as const };
@@ -87,7 +90,7 @@ export function buildUpcomingRunNotification(
   const counts = formatMachineCounts([...nodePlans, ...machines]);
   const what = `${when}: ${counts}`;
   const blocker = findings.find(isBlockingFinding);
-  const skip: NameValuePair = ['to skip it', cmd`proxroll hold --cluster --until ${formatNextDay(startsMs)}`];
+  const skip: NameValuePair = ['to skip it', formatScheduleHoldCommand('hold', getScheduleName(plan), isNameShared)];
   const kernels = listKernelFacts(plan, findings);
   const limits = findings.filter(({ check }) => check === 'skipped-work');
   const missingDrivers = findings.filter(
@@ -440,12 +443,4 @@ function listUndecidedDowntime({ nodePlans }: Plan): readonly string[] {
   return nodePlans.some(({ drained, rebootReasons }) => !drained && rebootReasons.length > 0)
     ? ['other guests may also have downtime, which is decided just before their node reboots']
     : [];
-}
-
-/**
- * Returns the date of the day after the given time. If the user passes this date to `proxroll hold --until`, the hold lasts until midnight
- * on the day of the planned run.
- */
-function formatNextDay(ms: number): string {
-  return formatDateTime(fromLocalTime(getLocalDay(ms) + 1, 0)).slice(0, 10);
 }

@@ -85,6 +85,7 @@ function remembering(actions: Partial<CliActions>, asked: string[]): CliActions 
       if (name === 'readInventory' && action === undefined)
         return () => Promise.resolve({ known: false, why: 'this test has no inventory' });
       if (name === 'listNodeNames' && action === undefined) return () => Promise.resolve([]);
+      if (name === 'readSchedules' && action === undefined) return () => Promise.resolve(undefined);
       if (name === 'readServiceStartMs' && action === undefined) return () => Promise.resolve(undefined);
       if (name === 'readOrphanedDrain' && action === undefined) return () => Promise.resolve({ known: true, value: 'none' });
       if (action === undefined) throw new Error(`the command used ${String(name)}, which this test does not expect`);

@@ -37,8 +37,9 @@ const helps: readonly [argv: string, text: string][] = [
       history [run]          list or compare past runs, or a guest's updates
 
     Leave something alone:
-      hold [node]            exclude a node or guest from runs until you release it
-      unhold [node]          release a node or guest that was put on hold
+      hold [name]            leave a node or guest alone for a while, or skip a
+                             schedule's next run
+      unhold [name]          release a node, guest or schedule that was put on hold
       reject [package]       keep a version of a package off all machines, or list
                              the rejected ones
 

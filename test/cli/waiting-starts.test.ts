@@ -363,3 +363,13 @@ test('the web UI names the next date of a run that has missed its window, and li
     /03-04 04:00 Finished .* schedule nightly 2026-03-01 05:00 Paused .* schedule monthly/,
   );
 });
+
+test("a hold on its schedule skips a waiting run's next window, while the other schedule goes on", async () => {
+  const site = await createWaitingSite();
+  assert.match(await site.type('hold monthly'), /skips its run on Sun 2026-03-08 05:00, and runs again on Sun 2026-03-15 05:00/);
+  const begun = site.begun.length;
+  await site.fireTimer('08T04:00', '08T05:00');
+  assert.deepEqual([site.begun.length - begun, site.countNewKernels(), site.readWakeMs()], [1, 1, at('15T05:00')]);
+  await site.fireTimer('15T05:00');
+  assert.equal(site.countNewKernels(), 2);
+});

@@ -23,7 +23,7 @@ const cases: readonly (readonly [typed: string, inserted: string])[] = [
   ['history diff 20261122-0400-3fa9 20261129', '20261129-0400-77aa'],
   ['report lat', 'latest'],
   ['report -o saved', 'saved-plan.json'],
-  ['hold ', '110 120 db pihole pve1 pve2'],
+  ['hold ', '110 120 db monthly nightly pihole pve1 pve2'],
   ['hold pve1 p', 'p'],
   ['hold --reason p', 'p'],
   ['run --node ', 'pve1 pve2'],

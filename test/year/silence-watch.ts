@@ -10,10 +10,12 @@ import { readSiteSchedules } from './schedules.ts';
 import { listLateReports } from './silence-rules.ts';
 import type { SimSystemd } from './systemd.ts';
 import { recordUnfixedDays } from './unfixed-days.ts';
+import { getDayNumber } from './local-time.ts';
 
 export class SilenceWatch {
   readonly seen: Observations;
   readonly #falseAllClears: string[] = [];
+  readonly #scheduleHolds: { machine: string; fromDay: number; untilDay: number; waitsFor: 'owner' | 'end of hold' }[] = [];
 
   constructor(
     private readonly program: SimulatedProgram,
@@ -49,7 +51,16 @@ export class SilenceWatch {
     return () => void (outage.untilMs = clock.now());
   }
 
+  /** States that the schedule of a machine is on hold from now on, which the world does not show. */
+  noteScheduleHold(machine: string, untilDay: number, waitsFor: 'owner' | 'end of hold'): void {
+    this.#scheduleHolds.push({ machine, fromDay: getDayNumber(this.program.clock.now()), untilDay, waitsFor });
+  }
+
   listViolations(): readonly string[] {
+    for (const [index, unfixed] of this.seen.unfixedDays.entries())
+      for (const { machine, fromDay, untilDay, waitsFor } of this.#scheduleHolds)
+        if (unfixed.exposure.machine === machine && fromDay <= unfixed.day && unfixed.day < untilDay)
+          this.seen.unfixedDays[index] = { ...unfixed, waitsFor };
     return [...listLateReports(this.seen).map(({ text }) => text), ...this.#falseAllClears];
   }
 }

@@ -25,12 +25,14 @@ import { ignoreDiskFullError } from '../../ports/store.ts';
 import type { CliActions } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { findHoldMachine, type HoldMachine } from './hold-target.ts';
+import { changeScheduleHolds } from '../../model/holds-and-freezes/schedule-hold.ts';
+import { readScheduleHolds, saveScheduleHolds } from '../../engine/schedules/schedule-holds.ts';
 
 export function createHoldActions(
   runtime: Runtime,
   localShell: HostShell,
   caller: string | undefined,
-): Pick<CliActions, 'hold' | 'readHoldFiles' | 'unhold' | 'readClusterHold' | 'holds'> {
+): Pick<CliActions, 'hold' | 'readHoldFiles' | 'unhold' | 'readClusterHold' | 'holds' | 'changeScheduleHold'> {
   const { clock, store } = runtime.ports;
   const machines = new Map<string, HoldMachine>();
   return {
@@ -40,6 +42,12 @@ export function createHoldActions(
       return runQuery(machine, holdFilesQuery(machine.paths));
     },
     unhold: (node) => changeHold(node, 'release'),
+    changeScheduleHold: async (name, change) => {
+      const signed = change === 'release' ? change : { ...change, ...omitUndefined({ by: caller }) };
+      const result = changeScheduleHolds(await readScheduleHolds(store, name), signed, clock.now());
+      await saveScheduleHolds(store, name, result.holds);
+      return result;
+    },
     readClusterHold: (atMs = clock.now()) => readClusterHold(localShell, { now: () => atMs }),
     holds: async () => {
       const holds = await readCurrentHolds(localShell, runtime);

@@ -36,6 +36,7 @@ import { addRestartWarnings } from '../../model/restart-facts/restart-risks.ts';
 import { listGuestsAtRisk } from '../../engine/state-files/guests-at-risk.ts';
 import { checkMachineRestarts } from './check-restarts.ts';
 import { checkStartOrder } from './check-start-order.ts';
+import { listScheduleHoldFindings } from '../../engine/schedules/schedule-holds.ts';
 
 /** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
 export async function performDryRun(
@@ -176,7 +177,7 @@ async function checkAndPlan(
   onRefresh?: (machines: number) => void,
 ): Promise<PlanResult> {
   const scope = await buildPreflightCheckScope(runtime, nodes);
-  const holdFindings = await listClusterHoldFindings(runtime);
+  const holdFindings = [...(await listClusterHoldFindings(runtime)), ...(await listScheduleHoldFindings(runtime))];
   const findings = [...holdFindings, ...runtime.stages.nodes.check(initialState, runtime.config, scope)];
   if (onRefresh === undefined || findings.some(isBlockingFinding))
     return flagStalePackageLists(runtime, await planWithWarnings(runtime, initialState, nodes, findings));

@@ -21,9 +21,11 @@ import { formatHoldBlock } from '../../report/status/hold-status.ts';
 import type { CliSession } from '../session.ts';
 import { holdOutput } from '../json/controls.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { findScheduleToHold, holdSchedule, unholdSchedule } from './hold-schedule.ts';
 
 interface HoldOptions {
   readonly cluster?: true;
+  readonly schedule?: string;
   readonly reason: string;
   readonly from?: string;
   readonly until?: string;
@@ -39,27 +41,40 @@ interface HoldTarget {
   readonly release: string;
 }
 
-/** Adds the `hold` and `unhold` commands. A hold is a file on a node or in a guest that excludes it from patching. */
+const nameHelp = "a node's short name, a guest's VMID or name, or a schedule's name";
+const scheduleHelp = 'name a schedule, if a node or guest has the same name';
+
+/** Adds the `hold` and `unhold` commands. A hold is a file on a node or in a guest that excludes it from patching, or a record that skips a schedule's runs. */
 export function addHoldCommands(program: Command, session: CliSession): void {
   program
     .command('hold')
-    .description('exclude a node or guest from runs until you release it')
-    .argument('[node]', "a node's short name, or a guest's VMID or name")
+    .description("leave a node or guest alone for a while, or skip a schedule's next run")
+    .argument('[name]', nameHelp)
     .option('--cluster', 'put the whole cluster on hold, so that no scheduled run starts')
+    .option('--schedule <name>', scheduleHelp)
     .option('--reason <text>', 'the reason for the hold, which is shown together with your user name', '')
     .option('--from <time>', 'when the hold begins, if not at once; a relative --until then counts from that time')
     .option('--until <time>', "when the hold expires: 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', saturday, 2h, 3d")
     .option('--force', 'replace a manually created hold file without asking')
     .option('--json', 'print the result as JSON')
-    .action((node: string | undefined, options: HoldOptions) => hold(session, parseHoldTarget(node, options), options));
+    .action(async (name: string | undefined, options: HoldOptions) => {
+      const schedule = await findScheduleToHold(session, 'hold', name, options);
+      if (schedule === undefined) return hold(session, parseHoldTarget(name, options), options);
+      const times = parseHoldTimes(`schedule ${schedule.name}`, options, session.environment.clock.now());
+      return holdSchedule(session, schedule, (options.from ?? options.until) === undefined ? undefined : times, options);
+    });
   program
     .command('unhold')
-    .description('release a node or guest that was put on hold')
-    .argument('[node]', "a node's short name, or a guest's VMID or name")
+    .description('release a node, guest or schedule that was put on hold')
+    .argument('[name]', nameHelp)
     .option('--cluster', 'release the hold on the whole cluster')
+    .option('--schedule <name>', scheduleHelp)
     .option('--force', 'remove a manually created hold file without asking')
     .option('--json', 'print the result as JSON')
-    .action((node: string | undefined, options: Omit<HoldOptions, 'reason'>) => unhold(session, parseHoldTarget(node, options), options));
+    .action(async (name: string | undefined, options: Omit<HoldOptions, 'reason'>) => {
+      const schedule = await findScheduleToHold(session, 'unhold', name, options);
+      return schedule === undefined ? unhold(session, parseHoldTarget(name, options), options) : unholdSchedule(session, schedule, options);
+    });
 }
 
 /**
@@ -70,9 +85,9 @@ export function addHoldCommands(program: Command, session: CliSession): void {
 function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions, 'cluster'>): HoldTarget {
   if ((node === undefined) !== (cluster === true))
     throw new CommandRefusedError(
-      'nothing was changed: either a machine or --cluster is required, but not both',
+      'nothing was changed: either a name or --cluster is required, but not both',
       '',
-      'name one node or guest, or use --cluster for the whole cluster',
+      'name one node, guest or schedule, or use --cluster for the whole cluster',
     );
   if (node === undefined) return { title: 'the cluster', path: clusterHoldPath, release: 'proxroll unhold --cluster' };
   return { node, title: node, path: nodeHoldPath, release: `proxroll unhold ${node}` };

@@ -15,6 +15,8 @@ import type { CliSession } from '../session.ts';
 import { rehearsalOutput } from '../json/rehearsal.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { formatScheduleHolds } from '../../report/status/hold-status.ts';
+import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
 
 interface RehearseOptions {
   readonly fail?: readonly string[];
@@ -44,6 +46,7 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
       if (scenario !== undefined && targets.length > 0)
         throw new CommandRefusedError('--scenario takes no targets', '', `write them into ${scenario}, under the key targets`);
       session.setRunScope(omitUndefined({ schedule }), targets);
+      if (scenario === undefined) await printScheduleHolds(session, schedule ?? defaultScheduleName);
       const report = await runRehearseCommand(session, options);
       const { scenarioText } = report;
       if (json) session.printJson(rehearsalOutput, buildRehearsalJson(report));
@@ -56,6 +59,14 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
       }
       session.exit = getRehearsalExitCode(report);
     });
+}
+
+/** The copy has no holds on schedules, so that a run can be tried before its hold is released. */
+async function printScheduleHolds(session: CliSession, name: string): Promise<void> {
+  const statuses = await (await session.connectForRecords()).readSchedules({ includesOnlySchedule: true });
+  const status = statuses?.find((one) => one.name === name);
+  for (const text of status === undefined ? [] : formatScheduleHolds(status, session.environment.clock.now(), session.textOptions()))
+    session.printNotice(text);
 }
 
 function hasUntriedReboots({ plan: { targets, schedule, nodePlans }, rehearsed: { end } }: RehearsalReport): boolean {

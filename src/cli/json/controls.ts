@@ -33,6 +33,7 @@ export const cancellingOutput = named(
 
 interface HoldResult {
   readonly node?: string | undefined;
+  readonly schedule?: string;
   readonly cluster?: boolean | undefined;
   readonly held: boolean;
   readonly reason?: string | undefined;
@@ -47,6 +48,7 @@ export const holdOutput = named(
   'A hold that was set or released.',
   object<HoldResult>({
     node: [optional(text), 'The node or guest, as it was named.'],
+    schedule: [optional(text), 'The schedule, if it is about one.'],
     cluster: [flag, 'True if it is about the whole cluster.'],
     held: [boolean, 'True if it is on hold now.'],
     reason: [optional(text), 'The reason that was given.'],

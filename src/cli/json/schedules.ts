@@ -11,6 +11,7 @@ import { approvalRecord } from './audit.ts';
 import { explanationFields, findings } from './findings.ts';
 import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
 import type { Postponement } from '../../model/run/pause.ts';
+import type { ScheduleHold } from '../../model/holds-and-freezes/schedule-hold.ts';
 
 export const scheduleNameField = [optional(text), 'The named schedule whose settings the run uses.'] as const;
 
@@ -52,6 +53,14 @@ const holdingRun = object<HoldingRun>({
   drainedNode: [optional(text), 'The node that it has drained.'],
 });
 
+const scheduleHold = object<ScheduleHold>({
+  fromMs: [number, 'When it begins.'],
+  untilMs: [optional(number), 'When it ends. It is missing if the hold lasts until it is released.'],
+  reason: [optional(text), 'The reason that was given.'],
+  by: [optional(text), 'Who has set it.'],
+  isNameShared: [flag, 'True if it was set with `--schedule`.'],
+});
+
 export const scheduleStatus = named(
   'ScheduleStatus',
   'The state of a schedule.',
@@ -65,7 +74,8 @@ export const scheduleStatus = named(
     completedMachines: [optional(texts), 'The machines that this retry leaves out.'],
     blockers: [optional(findings), 'Why the timer will refuse that run, whatever the state of the cluster.'],
     missesWindow: [flag, 'True if none of its windows is open at that time.'],
-    isOnHold: [flag, 'True if the cluster is still on hold at that time.'],
+    isOnHold: [flag, 'True if the cluster or this schedule is on hold at that time.'],
+    holds: [optional(list(scheduleHold)), 'Its own holds, including those that have ended in about the last year.'],
     queuedSinceMs: [optional(number), 'The time of a start that waits for another run to end.'],
     resumesAtMs: [optional(number), 'When the timer continues its last run, which waits for a window.'],
     lastRun: [optional(lastRun), 'Its last run.'],

@@ -5,7 +5,7 @@ import type { HoldStatus } from '../../model/holds-and-freezes/holds-and-freezes
 import type { QueryResult } from '../../model/query-result.ts';
 import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
 import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
-import { formatGuestHolds, formatHoldBlock } from '../../report/status/hold-status.ts';
+import { formatGuestHolds, formatHoldBlock, formatScheduleHolds } from '../../report/status/hold-status.ts';
 import { formatLastRunStartAttempt, type LastStartAttempt } from '../../report/status/last-start.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
 import { formatScheduleNotes } from '../../report/status/schedule-notes.ts';
@@ -14,10 +14,11 @@ import { formatSiteStatus, noRunHint, watchHint, type SiteStatus } from '../../r
 import { formatRunStatus } from '../../report/status/status.ts';
 import { wrapText } from '../../report/terminal/text-layout.ts';
 import { formatInventorySummary } from '../../report/updates/overview.ts';
-import { printNextScheduledRun, timerOffWarning, type NextScheduledRun } from '../schedule.ts';
+import { printNextScheduledRun, describeTimerOff, type NextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 import { describeLeftSnapshot, leftSnapshotAdvice, type LeftSnapshot } from '../../model/copies/copy-text.ts';
 import { rich } from '../../model/text/rich-text.ts';
+import { enableTimerCommand } from '../../config/schedule-checks.ts';
 
 export interface StatusFacts extends Omit<SiteStatus, 'notes'> {
   readonly service: QueryResult<boolean>;
@@ -32,7 +33,7 @@ export interface StatusFacts extends Omit<SiteStatus, 'notes'> {
 export function printShortStatus(session: CliSession, facts: StatusFacts): void {
   const { problems, timer, nextRun } = facts;
   const [nowMs, options] = [session.environment.clock.now(), session.textOptions()];
-  const warnings = nextRun?.warnings ?? (timer?.starts.length === 0 ? [timerOffWarning] : []);
+  const warnings = nextRun?.warnings ?? (timer?.starts.length === 0 ? [describeTimerOff(enableTimerCommand)] : []);
   const notes = [
     ...listCommonNotes(session, facts),
     ...listShownSchedules(facts).flatMap((one) => formatScheduleNotes(one, hasNamedSchedule(facts), problems, nowMs, options.width)),
@@ -70,6 +71,7 @@ function listCommonNotes(session: CliSession, facts: StatusFacts): readonly stri
     ...(hasOnlyEndedFailures ? ['The failures of this run are no longer open.'] : []),
     ...(lastStart === undefined || isStartOfSchedule ? [] : [formatLastRunStartAttempt(lastStart, options)]),
     ...holds.map((hold) => formatHoldBlock(hold, options)),
+    ...schedules.flatMap((schedule) => formatScheduleHolds(schedule, session.environment.clock.now(), options)),
     ...(inventory.known ? formatGuestHolds(inventory.value.rows, session.environment.clock.now(), options) : []),
     ...facts.leftSnapshots.flatMap((left) =>
       wrapText(rich`${describeLeftSnapshot(left)}. ${leftSnapshotAdvice}: ${left.removal}`, options.width),

@@ -174,7 +174,10 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
     case 'wait-cancelled':
       return { level: 'warning', text: 'nothing was started: the scheduled run was cancelled while it was waiting to start' };
     case 'not-due':
-      return { level: 'info', text: 'nothing was started: no schedule is due' };
+      return {
+        level: 'info',
+        text: `nothing was started: ${outcome.heldSchedule === undefined ? 'no schedule is due' : `schedule ${outcome.heldSchedule} is on hold`}`,
+      };
     case 'dry-run':
       return { level: 'info', text: `this was a dry run, so the following was not executed: ${outcome.refused}` };
     default:

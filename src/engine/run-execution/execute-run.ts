@@ -65,8 +65,8 @@ type RunEnding =
       /** The schedules that wait for this run. If there are any, the run may also be waiting for its own window. */
       readonly heldUp?: readonly string[];
     }
-  /** The timer has fired, but every start of a schedule has been dealt with already. */
-  | { readonly kind: 'not-due' }
+  /** The timer has fired, but every start of a schedule has been dealt with already, or is skipped by the hold on `heldSchedule`. */
+  | { readonly kind: 'not-due'; readonly heldSchedule?: string }
   /** A scheduled run was cancelled while it was still waiting for a blocking problem to clear. */
   | { readonly kind: 'wait-cancelled' };
 

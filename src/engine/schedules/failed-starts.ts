@@ -18,6 +18,7 @@ import { readScheduleQueue, saveScheduleQueue, saveWakeTime } from './queue.ts';
 import { getLocalShell, readTimerState, type ScheduleEnvironment } from './timer-state.ts';
 import { readResumeMarker } from '../stored-runs/stored-runs.ts';
 import { isWakeTimeOutdated } from './wake-check.ts';
+import { isScheduleHeldAt, readScheduleHolds } from './schedule-holds.ts';
 
 /** `share/report-failure` adds a line for each failure: its time in seconds since 1970, and what the service has logged. */
 const path = 'failed-starts';
@@ -26,10 +27,10 @@ const lostStartMarkerPath = 'lost-start';
 /** The timer is active this long after the kernel has started, at the latest. */
 const maxBootMs = 600_000;
 
-/** Returns the last lost start of each schedule. */
+/** Returns the last lost start of each schedule, unless its hold would have skipped it. */
 export async function readFailedStarts(store: StateStore, config: Config): Promise<readonly MissedStart[]> {
   const lines = [...((await store.read(path)) ?? '').matchAll(/^(\d{1,11}) (?:proxroll: )?(.*)$/gm)].reverse();
-  return listSchedules(config).flatMap(({ name, times }) => {
+  const failed = listSchedules(config).flatMap(({ name, times }): MissedStart | readonly MissedStart[] => {
     for (const [, seconds, log = ''] of lines) {
       const atMs = Number(seconds) * 1000;
       const [dueAtMs] = listStartsMs(times, config.time_zone, getFreshSinceMs(atMs, 0), atMs);
@@ -38,6 +39,13 @@ export async function readFailedStarts(store: StateStore, config: Config): Promi
     }
     return [];
   });
+  return omitHeldStarts(store, failed);
+}
+
+/** Leaves out the starts that a hold on their schedule skips, because nobody misses those. */
+export async function omitHeldStarts(store: StateStore, starts: readonly MissedStart[]): Promise<readonly MissedStart[]> {
+  const areHeld = await Promise.all(starts.map(({ schedule, dueAtMs }) => isScheduleHeldAt(store, schedule, dueAtMs)));
+  return starts.filter((_, index) => !areHeld[index]);
 }
 
 /** Moves them to the records of their schedules, which the next run of each clears. The caller must hold the run lock. */
@@ -67,7 +75,8 @@ export async function listLostStarts(
   const lost: MissedStart[] = [];
   for (const start of starts) {
     const { name, dueAtMs } = start;
-    if (isHeldAt(hold, dueAtMs) || ((await readLastStartAttempt(store, name))?.atMs ?? 0) >= dueAtMs) continue;
+    if (isHeldAt(hold, dueAtMs, await readScheduleHolds(store, name)) || ((await readLastStartAttempt(store, name))?.atMs ?? 0) >= dueAtMs)
+      continue;
     const wasTimerOn = dueAtMs > (timer.activeSinceMs ?? Infinity);
     const wasNodeOff = bootedAtMs > afterMs && Math.max(dueAtMs, timer.activeSinceMs ?? 0) <= bootedAtMs + maxBootMs;
     if (!wasTimerOn && !wasNodeOff) continue;

@@ -10,7 +10,7 @@ import type { QueuedStart, ScheduleQueue } from './queue.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 import type { LastRunStartAttempt } from '../stored-runs/last-start.ts';
 
-const maxWaitHours = 4;
+export const maxWaitHours = 4;
 /** A reboot of this node takes less time than this. After a longer silence, the node or the service has been off. */
 const maxSilenceMs = 30 * 60_000;
 
@@ -79,7 +79,7 @@ export function isLastScheduleRemoved({ hadNamedSchedules }: ScheduleQueue, conf
 
 export const noScheduleFinding: Finding = createFinding(
   'the last schedule has been removed, so the timer patches nothing',
-  rich`to patch everything weekly, set schedule to "${packagedTime}"; or turn the timer off: ${cmd`systemctl disable --now proxroll.timer`}`,
+  rich`add one to schedules, such as "weekly: { schedule: ${packagedTime} }"; or turn the timer off: ${cmd`systemctl disable --now proxroll.timer`}`,
 );
 
 function createFinding(headline: string, advice: RichText): Finding {

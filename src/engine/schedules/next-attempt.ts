@@ -8,6 +8,7 @@ import { isLastScheduleRemoved } from './missed-starts.ts';
 import { readScheduleQueue } from './queue.ts';
 import { listRetries } from './retries.ts';
 import { getLocalShell, readTimerState, type ScheduleEnvironment } from './timer-state.ts';
+import { readScheduleHolds } from './schedule-holds.ts';
 
 export interface NextAttempt {
   readonly atMs: number;
@@ -26,10 +27,11 @@ export async function readNextAttempt(environment: ScheduleEnvironment, name: st
   const timer = await readTimerState(environment);
   if (schedule === undefined || timer?.isActive !== true || isLastScheduleRemoved(queue, config)) return undefined;
   const hold = await readClusterHoldFile(getLocalShell(environment));
+  const ownHolds = await readScheduleHolds(ports.store, name);
   const retry = (await listRetries(ports.store, config, queue)).find((start) => start.name === name);
-  if (retry !== undefined && !isHeldAt(hold, retry.dueAtMs)) return { atMs: retry.dueAtMs, isRetry: true };
+  if (retry !== undefined && !isHeldAt(hold, retry.dueAtMs, ownHolds)) return { atMs: retry.dueAtMs, isRetry: true };
   if (timer.hasOtherTimes) return undefined;
   const findNextMs = (afterMs: number): number => findNextStartMs(schedule.times, config.time_zone, afterMs) ?? Infinity;
-  const atMs = findFirstUnheldMs(hold, findNextMs(Math.max(ports.clock.now(), notBeforeMs)), findNextMs);
+  const atMs = findFirstUnheldMs(hold, findNextMs(Math.max(ports.clock.now(), notBeforeMs)), findNextMs, ownHolds);
   return Number.isFinite(atMs) && getConfiguredWindowStatus(schedule.config, atMs).kind !== 'closed' ? { atMs, isRetry: false } : undefined;
 }

@@ -30,6 +30,8 @@ import { readMachineRecords } from '../records/record-store.ts';
 import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
 import { isTimerWithoutSchedule } from './update-queue.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
+import { readScheduleHolds } from './schedule-holds.ts';
+import type { ScheduleHold } from '../../model/holds-and-freezes/schedule-hold.ts';
 
 /** A schedule becomes stale this long after the start at which it should have succeeded again. For a weekly one, that makes 8 days. */
 const staleGraceMs = 86_400_000;
@@ -68,13 +70,20 @@ export async function readScheduleStatuses(
     const records = hasRemaining || hasDoubt ? await readMachineRecords(store) : [];
     const servedAtMs = isCaughtUp(remaining, byHand) ? lastRun?.lastAtMs : lastSuccessAtMs;
     const dueSinceMs = Math.max(servedAtMs ?? firstSeenAtMs, lastFullSuccess?.lastAtMs ?? -Infinity);
-    const dueAtMs = Number.isFinite(dueSinceMs) ? findNextStartMs(times, config.time_zone, dueSinceMs) : undefined;
+    const holds = await readScheduleHolds(store, name);
+    const findNextMs = (afterMs: number): number => findNextStartMs(times, config.time_zone, afterMs) ?? Infinity;
+    const dueAtMs = Number.isFinite(dueSinceMs) ? findFirstUnheldMs(undefined, findNextMs(dueSinceMs), findNextMs, holds) : Infinity;
     const retry = isServiceActive && queue.starting?.name === name ? undefined : retries.find((entry) => entry.name === name);
     const nextRunAtMs = retry?.dueAtMs ?? (isTimerOn ? findNextStartMs(times, config.time_zone, clock.now()) : undefined);
     const isWaiting = nextRunAtMs !== undefined && lastRun !== undefined && describePausedRun(lastRun)?.waitsFor === 'window';
     const runConfig = applyRunSchedule(config, lastRun?.schedule);
     const resumesAtMs = isWaiting
-      ? findFirstUnheldMs(hold, await readResumeTimeMs({ config: runConfig, ports }, lastRun), (ms) => getFollowingWindowMs(runConfig, ms))
+      ? findFirstUnheldMs(
+          hold,
+          await readResumeTimeMs({ config: runConfig, ports }, lastRun),
+          (ms) => getFollowingWindowMs(runConfig, ms),
+          holds,
+        )
       : undefined;
     const requiresApproval = triggerRequiresPlanApproval({ kind: 'timer' }, own);
     const start = await readLastFailedStart(store, config, name, unreported);
@@ -92,12 +101,13 @@ export async function readScheduleStatuses(
         blockers: isTimerOn && (await isTimerWithoutSchedule(environment, queue)) ? [noScheduleFinding] : undefined,
         missesWindow:
           nextRunAtMs !== undefined && getConfiguredWindowStatus(own, nextRunAtMs).kind === 'closed' ? (true as const) : undefined,
-        isOnHold: nextRunAtMs !== undefined && isHeldAt(hold, nextRunAtMs) ? (true as const) : undefined,
+        isOnHold: nextRunAtMs !== undefined && isHeldAt(hold, nextRunAtMs, holds) ? (true as const) : undefined,
+        holds: holds.length === 0 ? undefined : holds,
         resumesAtMs: Number.isFinite(resumesAtMs) ? resumesAtMs : undefined,
         queuedSinceMs: queue.waiting.find((entry) => entry.name === name)?.dueAtMs,
         lastRun: lastRun && summarizeRun(markIfInterrupted(lastRun, isServiceActive), byHand, records),
         lastSuccessAtMs,
-        staleAtMs: dueAtMs === undefined ? undefined : getStaleTimeMs(dueAtMs, lastRun, runConfig),
+        staleAtMs: Number.isFinite(dueAtMs) ? getStaleTimeMs(dueAtMs, lastRun, runConfig, holds) : undefined,
         approval: requiresApproval ? await readApproval(store, name) : undefined,
         notStarted:
           (isServiceActive ? undefined : describeInterruptedStart(queue, name)) ??
@@ -134,9 +144,11 @@ export async function readOverdueDefaultSchedule(
 }
 
 /** A run that began in time may take a second window. It gets no more, so that one which never ends does not look healthy. */
-function getStaleTimeMs(dueAtMs: number, lastRun: RunState | undefined, config: Config): number {
+function getStaleTimeMs(dueAtMs: number, lastRun: RunState | undefined, config: Config, holds: readonly ScheduleHold[]): number {
+  const findWindowMs = (afterMs: number): number => getFollowingWindowMs(config, afterMs);
   const isInTime = lastRun?.paused?.code === 'window.closed' && !isRunOver(lastRun) && lastRun.beganAtMs <= dueAtMs + staleGraceMs;
-  return Math.max(dueAtMs, isInTime ? getFollowingWindowMs(config, lastRun.beganAtMs) : dueAtMs) + staleGraceMs;
+  const continuesAtMs = isInTime ? findFirstUnheldMs(undefined, findWindowMs(lastRun.beganAtMs), findWindowMs, holds) : dueAtMs;
+  return Math.max(dueAtMs, Number.isFinite(continuesAtMs) ? continuesAtMs : dueAtMs) + staleGraceMs;
 }
 
 /** A drop-in may give the timer of the only schedule other times than the configuration has. Nothing is then derived from the latter. */
@@ -144,7 +156,8 @@ export function followTimer(status: ScheduleStatus, timerStartMs: number | undef
   if (timerStartMs === undefined || timerStartMs === status.nextRunAtMs) return status;
   if (status.isRetry === true && (status.nextRunAtMs ?? Infinity) < timerStartMs) return status;
   const { staleAtMs: _stale, missesWindow: _window, isOnHold: _hold, isRetry: _retry, completedMachines: _completed, ...rest } = status;
-  return { ...rest, times: ['as set in proxroll.timer'], nextRunAtMs: timerStartMs };
+  const isOnHold = isHeldAt(undefined, timerStartMs, status.holds) ? (true as const) : undefined;
+  return { ...rest, times: ['as set in proxroll.timer'], nextRunAtMs: timerStartMs, ...omitUndefined({ isOnHold }) };
 }
 
 /** A damaged journal has no state. `proxroll status` and `proxroll history` report it. */

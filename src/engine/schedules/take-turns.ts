@@ -22,7 +22,14 @@ import type { RunExecutionResult, RunOptions } from '../run-execution/execute-ru
 import { clearLastStartAttempt, readLastStartAttempt, saveMissedStart } from '../stored-runs/last-start.ts';
 import { deleteRequestOfWaitingRun } from '../service-options/run-request.ts';
 import type { Runtime } from '../context/runtime.ts';
-import { addDueStarts, decideTimerStart, isResumeDue, mayHaveRequestedStart } from './due-starts.ts';
+import {
+  addDueStarts,
+  decideTimerStart,
+  isResumeDue,
+  mayHaveRequestedStart,
+  type TimerStartDecision,
+  type UnfinishedRunFacts,
+} from './due-starts.ts';
 import { checkStartRetryLimit } from './interrupted-start.ts';
 import {
   describeMissedStart,
@@ -46,6 +53,7 @@ import { recordFailedStarts } from './failed-starts.ts';
 import { addUnservedStart, listRetries, readCompletedMachines, removeUnservedStarts, settleUnservedStarts } from './retries.ts';
 import { getLocalShell, readTimerState } from './timer-state.ts';
 import { addStartsAndRetries, listExpiredStarts, updateQueue } from './update-queue.ts';
+import { isScheduleHeldAt } from './schedule-holds.ts';
 
 export interface ScheduleTurn {
   /** The name of the schedule whose run the timer begins. */
@@ -62,11 +70,18 @@ export interface ScheduleTurn {
   readonly heldUp?: readonly string[];
 }
 
+/** The timer has nothing to begin or continue. */
+export interface NoScheduleTurn {
+  readonly kind: 'not-due';
+  /** The schedule whose hold has skipped this start. */
+  readonly heldSchedule?: string;
+}
+
 /** Queues the schedules that are due, and takes the first one if the timer may begin a run. The caller must hold the run lock. */
 export async function takeScheduleTurn(
   runtime: Runtime,
   { trigger, onMissedStart }: Pick<RunOptions, 'trigger' | 'onMissedStart'>,
-): Promise<ScheduleTurn | 'not-due'> {
+): Promise<ScheduleTurn | NoScheduleTurn> {
   const { config, ports } = runtime;
   const { store, clock } = ports;
   const stored = await readScheduleQueue(store);
@@ -77,13 +92,16 @@ export async function takeScheduleTurn(
   const runs = await readUnfinishedRunFacts(runtime);
   const { queue, due, missed } = await updateQueue(runtime, trigger, stored, runs);
   const decision = trigger.kind === 'timer' ? decideTimerStart({ queue, due }, runs, clock.now()) : undefined;
+  const heldSchedule = decision && (await findHeldSchedule(runtime, decision, runs));
   const begun = decision?.kind === 'begin' ? decision.start : undefined;
   const taken = decision?.kind === 'resume' ? decision.usesStartOf : begun?.name;
-  const starting = begun && { ...begun, previousRun: (await listRuns(store)).at(-1) };
+  const skipped = heldSchedule === undefined || begun === undefined ? [] : [heldSchedule];
+  const starting =
+    begun === undefined || heldSchedule !== undefined ? undefined : { ...begun, previousRun: (await listRuns(store)).at(-1) };
   const isRemoved = isLastScheduleRemoved(queue, config);
   const tried = taken === undefined ? queue : addUnservedStart(queue, begun ?? { name: taken, dueAtMs: clock.now() }, config, clock.now());
   await saveScheduleQueue(store, {
-    ...removeUnservedStarts(tried, isRemoved ? [defaultScheduleName] : []),
+    ...removeUnservedStarts(tried, isRemoved ? [defaultScheduleName, ...skipped] : skipped),
     waiting: queue.waiting.filter(({ name }) => name !== taken),
     starting,
   });
@@ -101,8 +119,9 @@ export async function takeScheduleTurn(
       return { heldUp: hasNamedSchedules(config) ? due : [] };
     case 'resume':
       await recordResumeAttempt(ports, decision.run);
-      return { resumes: decision.run };
+      return heldSchedule === undefined ? { resumes: decision.run } : { kind: 'not-due', heldSchedule };
     case 'begin': {
+      if (heldSchedule !== undefined) return { kind: 'not-due', heldSchedule };
       const { start } = decision;
       await clearUnmatchedStart(runtime);
       return {
@@ -116,9 +135,25 @@ export async function takeScheduleTurn(
     }
     case 'not-due':
       // A timer that has fired too late is explained by the start that was missed.
-      if (missed.some(({ isFinal }) => isFinal !== true)) return 'not-due';
-      return due.length > 0 || (await isRequestedStart(runtime, stored)) ? 'not-due' : { refusal: describeUnmatchedStart(clock.now()) };
+      if (missed.some(({ isFinal }) => isFinal !== true)) return { kind: 'not-due' };
+      return due.length > 0 || (await isRequestedStart(runtime, stored))
+        ? { kind: 'not-due' }
+        : { refusal: describeUnmatchedStart(clock.now()) };
   }
+}
+
+/** A hold skips a start that was due during it, and keeps a paused run from continuing. A run that is working is not stopped. */
+async function findHeldSchedule(
+  { ports: { store, clock } }: Runtime,
+  decision: TimerStartDecision,
+  runs: readonly UnfinishedRunFacts[],
+): Promise<string | undefined> {
+  if (decision.kind === 'begin') {
+    const { name, dueAtMs } = decision.start;
+    return (await isScheduleHeldAt(store, name, dueAtMs)) || (await isScheduleHeldAt(store, name, clock.now())) ? name : undefined;
+  }
+  const paused = runs.find(({ run, pause }) => decision.kind === 'resume' && run === decision.run && pause !== undefined);
+  return paused !== undefined && (await isScheduleHeldAt(store, paused.schedule, clock.now())) ? paused.schedule : undefined;
 }
 
 /** An installation that has never used the timer needs no queue. */

@@ -15,6 +15,7 @@ import { decideLateResume, findNextPollMs } from '../../gates/run-control/late-r
 import { isHeldAt } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { readClusterHoldFile } from '../turn-permission/cluster-hold.ts';
 import { getLocalShell, type ScheduleEnvironment } from './timer-state.ts';
+import { readScheduleHolds } from './schedule-holds.ts';
 
 interface Environment {
   readonly config: Config;
@@ -60,7 +61,8 @@ async function readLateNodeFacts(
   const { store, clock, shell } = environment.ports;
   const pausedAtMs = state.paused?.atMs ?? 0;
   if (!(await isLateNodeBack(shell, state))) return { pollsAtMs: findNextPollMs(pausedAtMs, clock.now()) };
-  if (isHeldAt(await readClusterHoldFile(getLocalShell(environment)), clock.now())) return {};
+  const ownHolds = await readScheduleHolds(store, getScheduleName(state));
+  if (isHeldAt(await readClusterHoldFile(getLocalShell(environment)), clock.now(), ownHolds)) return {};
   const lateResume = decideLateResume({
     sincePauseMs: clock.now() - pausedAtMs,
     sinceAttemptMs: clock.now() - Number((await store.read(getAttemptPath(state.run))) ?? 0),

@@ -17,7 +17,7 @@ import {
   type QueueUpdate,
   type UnfinishedRunFacts,
 } from './due-starts.ts';
-import { listLostStarts, readFailedStarts } from './failed-starts.ts';
+import { listLostStarts, omitHeldStarts, readFailedStarts } from './failed-starts.ts';
 import { requeueInterruptedStart } from './interrupted-start.ts';
 import { describeMissedStart, findExpiryCause, isLastScheduleRemoved, type WaitFacts } from './missed-starts.ts';
 import { hasWakeTime, type ScheduleQueue } from './queue.ts';
@@ -59,8 +59,10 @@ export async function updateQueue(
   const unserved = queue.unserved?.map((start) =>
     [...failed, ...lost].some(({ schedule }) => schedule === start.name) ? { ...start, firstTriedAtMs: nowMs } : start,
   );
-  const kept = await keepDue(environment, { ...queue, unserved }, stored.unserved === undefined ? [] : missed);
-  return { queue: { ...kept, waiting }, due, missed };
+  const unheld = await omitHeldStarts(ports.store, missed);
+  const held = missed.flatMap((start) => (unheld.includes(start) ? [] : start.schedule));
+  const kept = await keepDue(environment, { ...queue, unserved }, stored.unserved === undefined ? [] : unheld);
+  return { queue: { ...(held.length === 0 ? kept : removeUnservedStarts(kept, held)), waiting }, due, missed: unheld };
 }
 
 /** Only a start by the timer is sure to have read the timer's configuration file. */

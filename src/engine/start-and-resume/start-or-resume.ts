@@ -59,7 +59,7 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
     const startedAtMs = ports.clock.now();
     await discardEarlierRequest(runtime);
     const turn = await takeScheduleTurn(runtime, options);
-    if (turn === 'not-due') return { kind: turn };
+    if ('kind' in turn) return turn;
     const schedule = findRequestedSchedule({ ...options, turn, config: runtime.config });
     const outcome = turn.refusal === undefined ? await startOrResumeLocked(runtime, options, turn) : refuseStart(turn.refusal, options);
     if (outcome.kind === 'blocked' || outcome.kind === 'busy') {

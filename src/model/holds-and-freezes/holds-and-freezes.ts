@@ -9,6 +9,7 @@ import { parseDateTime } from '../time/point-in-time.ts';
 import { getLocalOffsetMs } from '../time/time-zone.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { parseGuestTitle } from '../guests/guest-title.ts';
+import type { ScheduleHold } from './schedule-hold.ts';
 
 /** `proxroll hold` writes this file and `proxroll unhold` removes it. */
 export const nodeHoldPath = '/etc/proxroll/hold';
@@ -93,7 +94,7 @@ export function divideHoldPeriods(
   return { kept: periods.filter(isKept), removed: periods.filter((period) => !isKept(period)) };
 }
 
-function includesTime({ fromMs, untilMs }: HoldPeriod, atMs: number): boolean {
+function includesTime({ fromMs, untilMs = Infinity }: Pick<ScheduleHold, 'fromMs' | 'untilMs'>, atMs: number): boolean {
   return fromMs <= atMs && atMs < untilMs;
 }
 
@@ -173,17 +174,26 @@ export interface ClusterHold {
   readonly text: string;
 }
 
-export function isHeldAt(hold: ClusterHold | undefined, atMs: number): boolean {
-  return hold !== undefined && isHoldActive(hold.text, atMs);
+/** Returns when the hold that covers this time ends, or `undefined` if neither the cluster's nor one of the schedule's does. */
+function findHoldEndMs(hold: ClusterHold | undefined, atMs: number, scheduleHolds: readonly ScheduleHold[]): number | undefined {
+  const period = [...(hold === undefined ? [] : parseHoldPeriods(hold.text)), ...scheduleHolds].find((one) => includesTime(one, atMs));
+  return period && (period.untilMs ?? Infinity);
 }
 
-/** Returns the first time of a series that the hold allows, or infinity. */
-export function findFirstUnheldMs(hold: ClusterHold | undefined, firstMs: number, findNextMs: (afterMs: number) => number): number {
-  const period = hold && parseHoldPeriods(hold.text).find((one) => includesTime(one, firstMs));
-  if (period === undefined) return firstMs;
-  return Number.isFinite(period.untilMs)
-    ? findFirstUnheldMs(hold, Math.max(period.untilMs, findNextMs(period.untilMs - 1)), findNextMs)
-    : Infinity;
+export function isHeldAt(hold: ClusterHold | undefined, atMs: number, scheduleHolds: readonly ScheduleHold[] = []): boolean {
+  return findHoldEndMs(hold, atMs, scheduleHolds) !== undefined;
+}
+
+/** Returns the first time of a series that the holds allow, or infinity. */
+export function findFirstUnheldMs(
+  hold: ClusterHold | undefined,
+  firstMs: number,
+  findNextMs: (afterMs: number) => number,
+  scheduleHolds: readonly ScheduleHold[],
+): number {
+  const endMs = findHoldEndMs(hold, firstMs, scheduleHolds);
+  if (endMs === undefined) return firstMs;
+  return Number.isFinite(endMs) ? findFirstUnheldMs(hold, Math.max(endMs, findNextMs(endMs - 1)), findNextMs, scheduleHolds) : Infinity;
 }
 
 export type HoldStatus =

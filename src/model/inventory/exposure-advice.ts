@@ -15,6 +15,7 @@ import type { Judgement } from './exposure-rule.ts';
 import { describeExposure } from './exposure-text.ts';
 import type { InventoryRow } from './inventory.ts';
 import { findFixSourceAdvice } from './status.ts';
+import { formatScheduleRelease } from '../holds-and-freezes/schedule-hold.ts';
 
 type Explanation = readonly [summary: string, advice: RichText];
 
@@ -33,7 +34,7 @@ export function explainMissingRefresh(error: string | undefined): Explanation {
 }
 
 export function explainExposure(
-  { exposure, cause, run, level }: Judgement,
+  { exposure, cause, run, level, heldSchedule = '' }: Judgement,
   row: InventoryRow,
   { statuses, reservedBy, pausedRuns = [], refreshError }: SiteCauses,
 ): Explanation {
@@ -51,6 +52,11 @@ export function explainExposure(
       return explainMissingRefresh(refreshError);
     case 'cluster-hold':
       return [`all scheduled runs are on hold${level === 'choice' ? ', with no end date' : ''}`, formatReleaseHoldHint(undefined, '')];
+    case 'schedule-hold':
+      return [
+        `schedule ${heldSchedule} is on hold, with no end date`,
+        formatScheduleRelease(heldSchedule, statuses.find(({ name }) => name === heldSchedule)?.holds ?? []),
+      ];
     case 'machine-hold':
       return [
         `${row.hold?.node === undefined ? 'it' : `node ${row.hold.node}`} is on hold${level === 'choice' ? ', with no end date' : ''}`,

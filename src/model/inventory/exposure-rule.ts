@@ -28,8 +28,9 @@ export interface MachineSchedule {
   readonly name: string;
   readonly installs: boolean;
   readonly restarts: boolean;
-  /** Returns infinity if there is none. */
+  /** Leaves out the starts that a hold with an end skips. Returns infinity if there is none. */
   readonly findStartAfter: (ms: number) => number;
+  readonly isHeldWithoutEnd?: boolean | undefined;
   /** When its recent plans were approved, oldest first. */
   readonly approvalsMs?: readonly number[] | undefined;
   /** When its last run continues, which needs a second window. */
@@ -59,6 +60,8 @@ export interface Judgement {
   readonly level: ExposureLevel;
   readonly cause: ExposureCause;
   readonly run?: ScheduledRun;
+  /** The schedule that would end the exposure, if it were not on hold. */
+  readonly heldSchedule?: string;
   readonly excusedUntilMs: Readonly<Record<string, number>>;
 }
 
@@ -67,7 +70,7 @@ interface ScheduledRun {
   readonly schedule: MachineSchedule;
 }
 
-type Decision = Pick<Judgement, 'level' | 'cause' | 'run'> & { readonly countsFromMs: number };
+type Decision = Pick<Judgement, 'level' | 'cause' | 'run' | 'heldSchedule'> & { readonly countsFromMs: number };
 
 /** Judges each exposure by itself, so that an old choice hides no overdue fix. */
 export function judgeExposures(row: InventoryRow, facts: ExposureFacts): readonly Judgement[] {
@@ -100,7 +103,17 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
   const activeHolds = clusterHolds.filter((hold) => isDuring(hold, nowMs));
   if (activeHolds.some(({ untilMs }) => untilMs === Infinity)) return excuse('choice', 'cluster-hold');
 
-  const timetable = { ...facts, clusterHolds: [...clusterHolds, { fromMs: -Infinity, untilMs: ownHoldEndMs }] };
+  const unheld = facts.schedules.filter(({ isHeldWithoutEnd }) => isHeldWithoutEnd !== true);
+  const findRunOf = (schedules: readonly MachineSchedule[]) => findEndingRun(exposure, row, nowMs, { ...facts, schedules });
+  const isLeftToOthers = unheld.length === facts.schedules.length || findRunOf(unheld) !== undefined;
+  const heldRun = isLeftToOthers ? undefined : findRunOf(facts.schedules);
+  if (heldRun !== undefined) return { ...excuse('choice', 'schedule-hold'), heldSchedule: heldRun.schedule.name };
+
+  const timetable = {
+    ...facts,
+    schedules: isLeftToOthers ? unheld : facts.schedules,
+    clusterHolds: [...clusterHolds, { fromMs: -Infinity, untilMs: ownHoldEndMs }],
+  };
   if (nowMs < ownHoldEndMs || activeHolds.length > 0) {
     const run = findEndingRun(exposure, row, nowMs, timetable);
     return {

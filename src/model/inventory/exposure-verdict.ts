@@ -22,6 +22,7 @@ export const exposureCauses = [
   'timer-off',
   'no-refresh',
   'cluster-hold',
+  'schedule-hold',
   'paused-run',
   'drain',
   'not-started',

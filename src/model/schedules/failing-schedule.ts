@@ -3,7 +3,7 @@ import type { MachineProblem } from '../records/open-problems.ts';
 import { isScheduleStale, type ScheduleStatus } from './schedule-status.ts';
 
 /**
- * A hold makes a schedule stale too, and leaves no trace once it has ended. So a stale schedule counts only with a fault: a timer that is
+ * A hold on the cluster makes a schedule stale too, and leaves no trace once it has ended. So a stale schedule counts only with a fault: a timer that is
  * off, a start that began no run, a postponed run, or a machine that its last run left unpatched and whose problem is still open.
  */
 export function isScheduleFailing(status: ScheduleStatus, problems: readonly MachineProblem[], nowMs: number): boolean {

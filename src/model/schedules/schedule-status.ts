@@ -5,6 +5,7 @@ import type { Finding } from '../run/finding.ts';
 import type { RunOutcome } from '../run/outcome.ts';
 import type { Postponement } from '../run/pause.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
+import type { ScheduleHold } from '../holds-and-freezes/schedule-hold.ts';
 
 export interface ScheduleStatus {
   readonly name: string;
@@ -22,8 +23,10 @@ export interface ScheduleStatus {
   readonly blockers?: readonly Finding[];
   /** True if that run will not start, because none of the schedule's windows is open then. */
   readonly missesWindow?: true;
-  /** True if that run will not start, because the cluster is still on hold then. */
+  /** True if that run will not start, because the cluster or this schedule is on hold then. */
   readonly isOnHold?: true;
+  /** Its own holds, including those that have ended. */
+  readonly holds?: readonly ScheduleHold[];
   /** The time of a start that is due, and waits for another run to end. */
   readonly queuedSinceMs?: number;
   /** When the timer continues its last run, which waits for a window. */

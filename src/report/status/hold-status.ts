@@ -5,12 +5,21 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { getShortName } from './problem-text.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
-import { wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
+import { capitalizeSentence, wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
+import { describeScheduleHold, formatScheduleRelease, listOpenHolds } from '../../model/holds-and-freezes/schedule-hold.ts';
+import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 
 /** Only the hint is laid out as advice, because the reason for a hold is a user's text and may quote any command. */
 export function formatHoldBlock(hold: HoldStatus, { width }: TextOutputOptions): string {
   const hint = hold.known ? wrapWithIndent('  ', formatReleaseHoldHint(hold.node, hold.path), width) : [];
   return [...wrapText(describeHold(hold), width), ...hint].join('\n');
+}
+
+export function formatScheduleHolds({ name, holds = [] }: ScheduleStatus, nowMs: number, { width }: TextOutputOptions): readonly string[] {
+  const open = listOpenHolds(holds, nowMs);
+  if (open.length === 0) return [];
+  const lines = open.flatMap((hold) => wrapText(`${capitalizeSentence(describeScheduleHold(name, hold, nowMs))}.`, width));
+  return [[...lines, ...wrapWithIndent('  ', capitalizeSentence(formatScheduleRelease(name, open)), width)].join('\n')];
 }
 
 /** Lists the holds inside guests and other machines. They come from the inventory, because asking each machine would take too long. */

@@ -77,6 +77,6 @@ test('a file holds during each of its periods, and its first expiry line, which 
     const atMs = toMs('04-01 00:00') + drawMs() * 2;
     assert.equal(isHoldActive(text, atMs), isHeld(atMs), text);
     assert.ok(!isHeld(atMs) || isHoldActive(/^until:.*/m.exec(text)?.[0] ?? '', atMs), text);
-    assert.equal(isHeld(findFirstUnheldMs({ known: true, path: '', text }, atMs, (ms) => ms + 1)), false, text);
+    assert.equal(isHeld(findFirstUnheldMs({ known: true, path: '', text }, atMs, (ms) => ms + 1, [])), false, text);
   }
 });

@@ -50,7 +50,7 @@ test('sends a short plan a day before its run, once per date', async () => {
 nodes: pve3, pve2, pve1
 reboots: pve3, pve2, pve1
 guests down: none
-to skip it: proxroll hold --cluster --until 2026-03-03`,
+to skip it: proxroll hold default`,
   );
   assert.deepEqual((await look()).messages, []);
   service.nextStartMs = (service.nextStartMs ?? 0) + 20 * 60_000;
@@ -106,7 +106,7 @@ This plan was approved by alice on 2026-03-01 04:00.
 
 reboots: pve3, pve2, pve1
 guests down: none
-to skip it: proxroll hold --cluster --until 2026-03-04`,
+to skip it: proxroll hold default`,
   );
   service.startedByTimer = true;
   await service.runs();

@@ -30,12 +30,13 @@ class Service extends ScheduleSite {
 
   async start(time: string, kind: 'timer' | 'operator' = 'timer'): Promise<ScheduleTurn | 'not-due'> {
     await this.advanceTo(time);
-    return this.clock.drive(
+    const turn = await this.clock.drive(
       takeScheduleTurn(this.runtime, {
         trigger: { kind },
         onMissedStart: ({ schedule, finding }) => void this.missed.push(`${schedule}: ${finding.headline.replace(/.*because /, '')}`),
       }),
     );
+    return 'kind' in turn ? turn.kind : turn;
   }
 
   /** Returns the waiting schedules, and whether the service is started again at once. */

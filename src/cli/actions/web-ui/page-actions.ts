@@ -35,6 +35,7 @@ import { findBlockingRun, findCurrentRun, readRunToResume } from '../../unfinish
 import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { previewRollback, startRollback } from './page-rollback.ts';
 import { readTimerOutlook } from '../../service/timer-outlook.ts';
+import { describeScheduleHold, formatScheduleRelease, listOpenHolds } from '../../../model/holds-and-freezes/schedule-hold.ts';
 
 /**
  * Handles one action that a user requested in the web UI.
@@ -136,12 +137,23 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
   ]);
   const isClusterHeldAt = (ms: number): boolean =>
     holds.some((hold) => hold.known && hold.node === undefined && isHoldActive(hold.text, ms));
+  const statuses = (await actions.readSchedules({ includesOnlySchedule: true })) ?? [];
+  const scheduleHolds = statuses.flatMap(({ name, holds: own = [] }) =>
+    listOpenHolds(own, atMs).map((hold) => `${describeScheduleHold(name, hold, atMs)}; ${String(formatScheduleRelease(name, [hold]))}`),
+  );
+  const isHeldStart = (ms: number): boolean => {
+    const due = statuses.filter(({ nextRunAtMs }) => nextRunAtMs === ms);
+    return isClusterHeldAt(ms) || (due.length > 0 && due.every(({ isOnHold }) => isOnHold === true));
+  };
   return {
-    holds: holds.map((hold) =>
-      hold.known ? String(formatHoldStatus(hold)) : `cannot reach ${hold.node ?? 'any node'} to check whether it is on hold`,
-    ),
+    holds: [
+      ...scheduleHolds,
+      ...holds.map((hold) =>
+        hold.known ? String(formatHoldStatus(hold)) : `cannot reach ${hold.node ?? 'any node'} to check whether it is on hold`,
+      ),
+    ],
     isClusterOnHold: isClusterHeldAt(atMs),
-    ...(next !== undefined && isClusterHeldAt(next.startsMs) ? { isNextRunOnHold: true } : {}),
+    ...(next !== undefined && isHeldStart(next.startsMs) ? { isNextRunOnHold: true } : {}),
     requiresApproval: config.timer === 'approved-plans',
     others: [...others],
     ...omitUndefined({

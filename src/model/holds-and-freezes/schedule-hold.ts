@@ -1,0 +1,70 @@
+/**
+ * A hold on a schedule skips that schedule's starts, while the other schedules go on. A hold that has ended or was released is kept, so
+ * that the starts which it has skipped never count as missed.
+ */
+import { z } from 'zod';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
+import { toSingleLine } from '../text/untrusted-text.ts';
+import { formatWeekdayDateTime } from '../time/time-zone.ts';
+
+export const scheduleHoldSchema = z.object({
+  fromMs: z.number(),
+  /** It is missing if the hold lasts until it is released. */
+  untilMs: z.number().optional(),
+  reason: z.string().optional(),
+  by: z.string().optional(),
+  /** True if a node or guest may have the schedule's name, so that commands must name the schedule with `--schedule`. */
+  isNameShared: z.boolean().optional(),
+});
+
+export type ScheduleHold = Readonly<z.infer<typeof scheduleHoldSchema>>;
+
+const keepEndedMs = 400 * 86_400_000;
+
+export function listOpenHolds(holds: readonly ScheduleHold[], nowMs: number): readonly ScheduleHold[] {
+  return holds.filter(({ untilMs = Infinity }) => untilMs > nowMs);
+}
+
+export function isHeldWithoutEnd(holds: readonly ScheduleHold[], nowMs: number): boolean {
+  return holds.some(({ fromMs, untilMs }) => fromMs <= nowMs && untilMs === undefined);
+}
+
+/** A hold without an end can be forgotten, so it moves no deadline. */
+export function omitEndlessHolds(holds: readonly ScheduleHold[]): readonly ScheduleHold[] {
+  return holds.filter(({ untilMs }) => untilMs !== undefined);
+}
+
+/** A new hold replaces those that it overlaps, and a release ends them all. The time that they have already covered stays on record. */
+export function changeScheduleHolds(
+  holds: readonly ScheduleHold[],
+  change: ScheduleHold | 'release',
+  nowMs: number,
+): { readonly holds: readonly ScheduleHold[]; readonly removed: readonly ScheduleHold[] } {
+  const removed = listOpenHolds(holds, nowMs).filter(
+    ({ fromMs, untilMs = Infinity }) => change === 'release' || (fromMs < (change.untilMs ?? Infinity) && change.fromMs < untilMs),
+  );
+  // A hold that is in force stays so until the one that replaces it begins.
+  const endMs = change === 'release' ? nowMs : Math.max(nowMs, change.fromMs);
+  const kept = listOpenHolds(holds, nowMs - keepEndedMs).flatMap((hold) => {
+    if (!removed.includes(hold)) return hold;
+    return hold.fromMs < nowMs ? { ...hold, untilMs: endMs } : [];
+  });
+  return { holds: change === 'release' ? kept : [...kept, change], removed };
+}
+
+export function formatScheduleHoldCommand(verb: 'hold' | 'unhold', name: string, isNameShared = false): RichText {
+  return cmd`proxroll ${verb} ${isNameShared ? '--schedule ' : ''}${name}`;
+}
+
+export function formatScheduleRelease(name: string, holds: readonly ScheduleHold[]): RichText {
+  const isNameShared = holds.some((hold) => hold.isNameShared === true);
+  return rich`to release the hold: ${formatScheduleHoldCommand('unhold', name, isNameShared)}`;
+}
+
+/** Returns a phrase such as `schedule monthly is on hold until Sun 2026-04-05 08:00 CEST (stocktaking, by root)`. */
+export function describeScheduleHold(name: string, { fromMs, untilMs, reason = '', by }: ScheduleHold, nowMs: number): string {
+  const state = fromMs > nowMs ? `will be on hold from ${formatWeekdayDateTime(fromMs)}` : 'is on hold';
+  const end = untilMs === undefined ? 'with no end' : `until ${formatWeekdayDateTime(untilMs)}`;
+  const notes = [...(reason === '' ? [] : [reason]), ...(by === undefined ? [] : [`by ${by}`])];
+  return `schedule ${name} ${state} ${end}${notes.length === 0 ? '' : ` (${toSingleLine(notes.join(', '))})`}`;
+}
