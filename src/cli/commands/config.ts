@@ -35,6 +35,9 @@ import { knownValue } from '../../model/query-result.ts';
 import { stageNames } from '../../config/sections/schedules.ts';
 import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import { formatFindingTitle, groupSimilarFindings } from '../../report/plan/findings.ts';
+import { findDuplicateSchedules } from '../../config/duplicate-schedules.ts';
+import { listNodeOnlySettings } from '../../config/node-only-settings.ts';
+import { listPlaceholderUses, type PlaceholderUse } from '../../config/placeholders.ts';
 
 export function addConfigCommand(program: Command, session: CliSession): void {
   const config = program.command('config').description('suggest, check or show the configuration');
@@ -111,7 +114,11 @@ async function printSuggestion(session: CliSession): Promise<void> {
     );
   for (const note of notes) session.printNotice(`\n${note}`);
   if (addition !== '' && session.environment.out.isTerminal)
-    session.printNotice(`\nNothing was written. To append these lines:\n    ${command} config suggest >> ${posixQuoteAll([file])}`);
+    session.printNotice(
+      configFile === undefined
+        ? '\nNothing was written. To choose among these settings and turn the timer on, run:\n    proxroll setup'
+        : `\nNothing was written. To append these lines:\n    ${command} config suggest >> ${posixQuoteAll([file])}`,
+    );
   printGuestsAtRisk(session, guestsAtRisk);
   if (obstacles.length === 0) return;
   const titles = groupSimilarFindings(obstacles).map(([finding]) => `  ${formatFindingTitle(finding)}`);
@@ -140,17 +147,37 @@ interface ConfigCheckResult {
 
 async function checkParsedConfig(session: CliSession, config: Config): Promise<ConfigCheckResult> {
   const { problems, notes } = await checkReferences(session, config);
-  const issues = await findScheduleIssues(session, config);
+  const issues = [...(await findScheduleIssues(session, config)), ...findDuplicateSchedules(config)];
   const file = session.globals.configFile ?? defaultConfigFile;
   const listIssues = (wanted: 'error' | 'note') =>
     issues
       .filter(({ severity }) => severity === wanted)
       .map(({ key, headline }) => ({ file, ...findConfigKeyPosition(config, key.split('.')), what: `${key}: ${headline}` }));
+  const locate = (path: readonly string[], what: string): ConfigProblem => ({
+    file,
+    ...findConfigKeyPosition(config, path),
+    what: `${path.join('.')}: ${what}`,
+  });
   const updateNotes = listSettingUses(config, 'update').flatMap(({ path, value }) => {
     const advice = findLikelyUpdateMistake(value);
-    return advice === undefined ? [] : [{ file, ...findConfigKeyPosition(config, path), what: `${path.join('.')}: ${advice}` }];
+    return advice === undefined ? [] : locate(path, advice);
   });
-  return { problems: [...listIssues('error'), ...problems], notes: [...listIssues('note'), ...notes, ...updateNotes] };
+  const placeholders = (await listPlaceholders(session.environment, config)).map(({ path, placeholder }) =>
+    locate(path, `replace the placeholder ${placeholder} with your own value`),
+  );
+  const nodeOnlyNotes = listNodeOnlySettings(config).map(({ key, what }) => locate([key], what));
+  return {
+    problems: [...listIssues('error'), ...placeholders, ...problems],
+    notes: [...listIssues('note'), ...notes, ...updateNotes, ...nodeOnlyNotes],
+  };
+}
+
+/** A storage may really be called STORAGE. Only root can look that up, and only on a node. */
+async function listPlaceholders({ readText }: Pick<CliEnvironment, 'readText'>, config: Config): Promise<readonly PlaceholderUse[]> {
+  const uses = listPlaceholderUses(config);
+  const storages = uses.length === 0 ? '' : await readText('/etc/pve/storage.cfg').catch(() => '');
+  const ids = [...storages.matchAll(/^\w+: (\S+)/gm)].map(([, id]) => id);
+  return uses.filter(({ placeholder }) => !ids.includes(placeholder));
 }
 
 /** Checks that the files, servers and guests named in the configuration exist. */

@@ -5,6 +5,7 @@ import {
   findGuestConfigByVmid,
   findPatchConflict,
   listSelectingKeys,
+  resolveGuestPatchSettings,
 } from '../../../config/guest-patching.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { matchGuestSelector, parseGuestSelector, type GuestSelector } from '../../../model/guest-selectors/selector.ts';
@@ -23,6 +24,7 @@ import { guestToMachine, type MachinePatchSelection } from '../../os-patching/ma
 import { namesDeletedGuest } from '../../../model/records/named-guests.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { explainForbiddenGuest, explainRenamedGuest } from '../../../config/guest-selection-text.ts';
+import { listPlaceholderUses } from '../../../config/placeholders.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
 
@@ -96,7 +98,14 @@ export function findSelectionProblem(guest: GuestFacts, config: SelectionConfig)
     return { why: `cannot tell whether guests.patch.${selection.selector} applies to the guest`, remedy: fixAndCheck };
   if (selection.kind === 'forbidden') return explainForbiddenGuest(selection.selector);
   const conflict = findPatchConflict(config, guest);
-  return conflict && describePatchConflict(conflict, guest, config);
+  if (conflict !== undefined) return describePatchConflict(conflict, guest, config);
+  const [use] = selection.kind === 'selected' ? listPlaceholderUses(resolveGuestPatchSettings(config, guest).update) : [];
+  return (
+    use && {
+      why: `its setting update still has the placeholder ${use.placeholder}`,
+      remedy: rich`replace it with your own value; to find the line: ${cmd`proxroll config check`}`,
+    }
+  );
 }
 
 const fixAndCheck = rich`fix that, then: ${cmd`proxroll check`}`;
