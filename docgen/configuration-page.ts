@@ -7,7 +7,7 @@ import { renderOldSpellings } from './old-spellings.ts';
 import { configValueNotations } from './value-notations.ts';
 
 const keysByTopic: Readonly<Record<string, readonly string[]>> = {
-  'When to patch': ['schedule', 'schedules', 'windows', 'time_zone', 'timer', 'hold_paths'],
+  'When to patch': ['schedules', 'windows', 'time_zone', 'timer', 'hold_paths', 'schedule'],
   'What is installed': [
     'upgrade',
     'upgrade_also',

@@ -39,7 +39,7 @@ export const docGenerators: Readonly<Record<string, () => string | Promise<strin
 function renderExampleConfig(): string {
   return `${configSchemaComment}
 # Every key of proxroll with its default. Uncomment those that you change.
-# For the recommended settings of your cluster: proxroll config suggest
+# For the recommended settings of your cluster: proxroll setup
 # Check it with: proxroll config check
 # Numbers may have a unit (${quantityExamples}), and a single value may be given instead of a list.
 

@@ -1,26 +1,27 @@
 # yaml-language-server: $schema=/usr/share/proxroll/schemas/config.schema.json
 # Every key of proxroll with its default. Uncomment those that you change.
-# For the recommended settings of your cluster: proxroll config suggest
+# For the recommended settings of your cluster: proxroll setup
 # Check it with: proxroll config check
 # Numbers may have a unit (90m, 95%, 2 TiB), and a single value may be given instead of a list.
 
-# When the timer starts a run, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`; one entry or a
-# list. Without it and without `schedules`, the timer fires on Sunday at 04:00. Turn the timer on once with
-# `systemctl enable --now proxroll.timer`; after that, a change takes effect when the file is saved.
+# An older spelling of one entry under `schedules` that patches everything and is called `default`. It runs in
+# addition to the named schedules. Without both keys, the timer fires on Sunday at 04:00.
 # (list of texts)
 #schedule: []
 
-# Further schedules, each under a name that you choose, such as
-# `nightly: {schedule: daily 03:00, targets: type:ct}`. `schedule` gives the times. `targets` or `stages` limit
-# the run, as they do for `proxroll run`. `upgrade`, `reboot`, `windows`, `timer` and `announce_runs` override
-# the top-level keys. Here, `reboot` also applies to guests and other machines. If a machine has its own
-# `upgrade` or `reboot`, the value that does less applies. With named schedules, there is no run on Sunday
-# unless the top-level `schedule` asks for it. See `docs/schedule.md`.
+# When runs start, each schedule under a name that you choose, such as
+# `nightly: {schedule: daily 03:00, targets: type:ct}`. `schedule` gives one time or a list, such as
+# `sun 04:00`, `weekends 03:00` or `first sunday 04:00`. `targets` or `stages` limit the run, as they do for
+# `proxroll run`. `upgrade`, `reboot`, `windows`, `timer` and `announce_runs` override the top-level keys. Here,
+# `reboot` also applies to guests and other machines. If a machine has its own `upgrade` or `reboot`, the value
+# that does less applies. `proxroll setup` writes the first schedules and turns the timer on. After that, a
+# change takes effect when the file is saved. `proxroll hold NAME` skips the next run of one. See
+# `docs/schedule.md`.
 # (mapping to settings of its own)
 #schedules: {}
 
 # When nodes, guests and other machines may be patched: days and times, such as `sat,sun 04:00-08:00`, with the
-# same words for days as in `schedule`. If the end time is before the start time, the window ends on the next
+# same words for days as in `schedules`. If the end time is before the start time, the window ends on the next
 # day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty,
 # any time is allowed.
 # (list of texts)
@@ -176,7 +177,7 @@
 # When a node reboots. `when-needed`: if the upgrade only takes effect with a reboot, or one is already due.
 # `always`: after every upgrade. `never`: not at all; the report says which reboots are due.
 # `proxroll run --reboot-only` reboots every node once, except those with their own `never` under `nodes`, and
-# installs nothing. Guests and other machines have their own `reboot` setting.
+# installs nothing. This key reaches no guest or other machine: those have `reboot` in their own entries.
 # (one of when-needed, always, never)
 #reboot: when-needed
 
@@ -278,7 +279,7 @@
 # downloaded packages that no rollback needs. `autoclean`: only downloaded packages that are no longer in any
 # repository. `autoremove`: both of these, and all packages that are no longer needed. The running kernel, the
 # next one to boot and the previous one are always kept, and so are packages that you installed yourself or that
-# are in use.
+# are in use. Guests and other machines follow `guests.clean_up`, unless this is `none`.
 # (one of none, kernels, autoclean, autoremove)
 #clean_up: kernels
 

@@ -70,7 +70,7 @@ const refused: readonly (readonly [text: string, ending: string])[] = [
   ['email: me@example.org', 'write `receivers: { me: { kind: mail, to: [me@example.org] } }`'],
   ['autoremove: true', 'write `clean_up: autoremove`'],
   ['order: [pve2, pve1]', 'proxroll run --node NAME'],
-  ['exclude_packages: [a]', 'apt-mark hold PACKAGE'],
+  ['exclude_packages: [a]', "proxroll reject PACKAGE '*'"],
   ['pre_hook: /bin/a', 'write `hooks: { mine: { for: nodes, before: /usr/local/sbin/mine } }`'],
   ['included_nodes: [pve1]', 'all nodes of the cluster are found automatically; to skip one, write `nodes: { pve3: { patch: false } }`'],
   ['patch_tag: a', 'write `guests: { patch: { tag:web: true } }`'],

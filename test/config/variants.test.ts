@@ -47,7 +47,7 @@ test('parses a configuration the same however it is saved', () => {
   }
 });
 
-const givenNames = /^(backup|media|network|node|mail|phone)$/;
+const givenNames = /^(backup|media|network|node|mail|phone|weekly)$/;
 
 function keysIn(text: string): readonly { readonly from: number; readonly key: string; readonly line: number }[] {
   const lines = new LineCounter();

@@ -1,5 +1,4 @@
 import type { Command } from 'commander';
-import { enableTimerCommand } from '../../config/schedule-checks.ts';
 import { configSchema } from '../../config/schema.ts';
 import { findServiceInstallRefusal } from '../../gates/admission/service-installation.ts';
 import type { ServiceInstaller } from '../../ports/service-installer.ts';
@@ -41,7 +40,7 @@ async function installService(session: CliSession): Promise<void> {
     `The service is ${outcome === 'installed' ? 'installed' : 'up to date'}. It runs ${facts.nodeJs.path} ${facts.program.path}`,
   );
   if (outcome === 'updated') return;
-  session.print(`No run was started. Next: proxroll check\nTo patch on a schedule: ${enableTimerCommand}`);
+  session.print('No run was started. To patch on a schedule, run: proxroll setup');
   session.print('After each update with npm, run this command again.');
 }
 

@@ -40,7 +40,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     .addOption(
       new Option(
         '--accept',
-        'accept the named machine as it is after a bad or doubtful update, and stop holding the copy from before',
+        'accept a machine that needs repair or may be broken as it is, and let go of the copy from before its update',
       ).conflicts(['cve', 'refresh', 'json']),
     )
     .option('--json', 'print the result as JSON')

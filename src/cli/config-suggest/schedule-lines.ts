@@ -49,7 +49,7 @@ export function suggestSchedules(
     formatEntry('nightly', [`schedule: [daily ${night}]`, joinsNightly ? 'stages: [guests, machines]' : 'stages: [guests]', ...limits]),
   ];
   const nodeRun = [
-    '# This run patches everything, and reboots the nodes that need it.',
+    '# This run patches everything, and reboots the nodes that need it. To move it, change its window too.',
     ...(isFirm ? ['# To approve its plan first, or to restart databases only then, see docs/recommended.md.'] : []),
     formatEntry(nodeScheduleName(isFirm ? 'monthly' : 'weekly'), [
       `schedule: [${isFirm ? 'first sunday' : 'sun'} ${opens}]`,

@@ -142,7 +142,7 @@ const machine = object<InventoryJson['machines'][number]>({
   manualRestartAdvice: [optional(text), 'How to restart it, if no run does.'],
   isOutOfSupport: [boolean, 'True if its release gets no more security updates.'],
   kernelPin: [optional(kernelPin), 'The pin that keeps the node on an old kernel.'],
-  heldPackages: [optional(texts), 'The packages on hold.'],
+  heldPackages: [optional(texts), 'The packages that are held in the package manager.'],
   keptBack: [optional(texts), 'The packages with an update that apt does not install.'],
   withheldPackages: [optional(texts), 'The packages whose update proxroll withholds.'],
   rejectedVersions: [optional(texts), 'The rejected versions that are still installed.'],

@@ -111,7 +111,7 @@ export const adviceForGuessedKeys: readonly (readonly [guesses: string, advice: 
   ['order node_order', 'the order of the nodes is computed from their free memory; to patch one node first, use: proxroll run --node NAME'],
   [
     'exclude_packages excluded_packages hold_packages ignore_packages skip_packages blacklist package_blacklist',
-    'to keep a package from being upgraded, run on each machine: apt-mark hold PACKAGE',
+    "to keep a package from being upgraded, run: proxroll reject PACKAGE '*'",
   ],
   ['parallel concurrency max_parallel', 'nodes are always patched one at a time; for migrations, see limits.moves_at_once'],
   ['ssh', 'the keys are ssh_user, ssh_port and ssh_keys; for example, write `ssh_user: patch`'],
@@ -119,5 +119,5 @@ export const adviceForGuessedKeys: readonly (readonly [guesses: string, advice: 
   ['web web_ui ui page dashboard', 'the web UI is not a setting; turn it on with: proxroll web on'],
   ['dry_run', 'this is a command-line option: proxroll run --dry-run'],
   ['debug verbose log_level', 'this is a command-line option: proxroll --debug'],
-  ['enabled enable', 'scheduled runs are turned on with: systemctl enable --now proxroll.timer'],
+  ['enabled enable', 'scheduled runs are turned on with: proxroll setup'],
 ];

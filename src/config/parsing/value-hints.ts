@@ -18,7 +18,7 @@ const hints: readonly (readonly [key: RegExp, value: RegExp, hint: string])[] = 
   [/^nodes\..+\.upgrade$/, no, 'to install nothing on this node, write patch: false'],
   [/^nodes\.[^.]+$/, /^(false|no|off|skip|ignore|excluded?)$/i, 'to leave this node out, write { patch: false }'],
   [/^nodes$/, /^(all|auto)$/i, 'all nodes are found automatically, so remove the line'],
-  [/^timer$/, yes, 'to turn the timer on, run: systemctl enable --now proxroll.timer'],
+  [/^timer$/, yes, 'to turn the timer on, run: proxroll setup'],
   [/^(timer|schedule)$/, no, 'to turn the timer off, run: systemctl disable --now proxroll.timer'],
   [/^schedule$/, /^manual(ly)?$/i, 'to turn the timer off, run: systemctl disable --now proxroll.timer'],
   [/^schedule$/, /^weekly$/i, 'name the day and the time: sun 04:00'],

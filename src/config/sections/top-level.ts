@@ -33,13 +33,13 @@ export const keysSchema = z.strictObject({
   schedule: startTimesSchema
     .default([])
     .describe(
-      'When the timer starts a run, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`; one entry or a list. Without it and without `schedules`, the timer fires on Sunday at 04:00. Turn the timer on once with `systemctl enable --now proxroll.timer`; after that, a change takes effect when the file is saved.',
+      'An older spelling of one entry under `schedules` that patches everything and is called `default`. It runs in addition to the named schedules. Without both keys, the timer fires on Sunday at 04:00.',
     ),
   schedules: schedulesSchema,
   windows: windowsSchema
     .default([])
     .describe(
-      'When nodes, guests and other machines may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in `schedule`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, any time is allowed.',
+      'When nodes, guests and other machines may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in `schedules`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, any time is allowed.',
     ),
   time_zone: z
     .string()
@@ -119,7 +119,7 @@ export const keysSchema = z.strictObject({
   reboot: enumKey(
     rebootModes,
     'when-needed',
-    'When a node reboots. `when-needed`: if the upgrade only takes effect with a reboot, or one is already due. `always`: after every upgrade. `never`: not at all; the report says which reboots are due. `proxroll run --reboot-only` reboots every node once, except those with their own `never` under `nodes`, and installs nothing. Guests and other machines have their own `reboot` setting.',
+    'When a node reboots. `when-needed`: if the upgrade only takes effect with a reboot, or one is already due. `always`: after every upgrade. `never`: not at all; the report says which reboots are due. `proxroll run --reboot-only` reboots every node once, except those with their own `never` under `nodes`, and installs nothing. This key reaches no guest or other machine: those have `reboot` in their own entries.',
   ),
   restart_for_fixes: enumKey(
     ['none', 'guests', 'all'],
@@ -201,7 +201,7 @@ export const keysSchema = z.strictObject({
   clean_up: enumKey(
     cleanUpModes,
     'kernels',
-    'What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`, and downloaded packages that no rollback needs. `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: both of these, and all packages that are no longer needed. The running kernel, the next one to boot and the previous one are always kept, and so are packages that you installed yourself or that are in use.',
+    'What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`, and downloaded packages that no rollback needs. `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: both of these, and all packages that are no longer needed. The running kernel, the next one to boot and the previous one are always kept, and so are packages that you installed yourself or that are in use. Guests and other machines follow `guests.clean_up`, unless this is `none`.',
   ),
   unattended_upgrades: enumKey(
     ['leave', 'remove'],

@@ -92,7 +92,7 @@ function listFacts(
     ['health', worsening === undefined ? '' : describeWorsening(worsening)],
     ['rejected', reading?.rejectedVersions === undefined ? '' : `still in use: ${reading.rejectedVersions.join(', ')}`],
     ['why unknown', row.enrolled ? (whyUnknown ?? '') : ''],
-    ['on hold', reading?.heldPackages.join(', ') ?? ''],
+    ['held packages', reading?.heldPackages.join(', ') ?? ''],
     ['kept back', reading?.keptBack.join(', ') ?? ''],
     ['not selected', leftOut.join(', ')],
     ['inspected', reading === undefined ? 'never' : formatDateTime(reading.readAtMs)],

@@ -210,7 +210,7 @@ function listRowNotes({
     ...(kernelPin === undefined ? [] : [describeKernelPin(kernelPin)]),
     ...listPackages('rejected, but still in use', reading?.rejectedVersions),
     ...listLeftOutUpdates({ withheld: listWithheldUpdates(reading?.updates ?? []) }),
-    ...listPackages('on hold', reading?.heldPackages),
+    ...listPackages('held packages', reading?.heldPackages),
     ...listPackages(
       'kept back by apt',
       reading?.keptBack.filter((name) => !reading.heldPackages.includes(name)),

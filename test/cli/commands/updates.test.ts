@@ -156,7 +156,7 @@ test('lists the updates that upgrade: security leaves out', async () => {
 
 test('counts the update of a held package as pending', async () => {
   const program = await createCluster('{}', { pve2: { pending: [manager], held: ['pve-manager'] } });
-  assert.match(await readOutput(program, 'updates', '--refresh'), /pve2 updates 1 0 \+1\?.* pve2: on hold: pve-manager/);
+  assert.match(await readOutput(program, 'updates', '--refresh'), /pve2 updates 1 0 \+1\?.* pve2: held packages: pve-manager/);
 });
 
 test('remembers a failed refresh of the package lists until one succeeds', async () => {

@@ -10,7 +10,7 @@ export const scheduleDropInPath = `/etc/systemd/system/${timerUnit}.d/00-schedul
 
 export function formatScheduleDropIn(calendars: readonly string[]): string {
   return [
-    '# proxroll generates this file. To change the times, set `schedule` in /etc/proxroll/config.yaml.',
+    '# proxroll generates this file. To change the times, edit `schedules` in /etc/proxroll/config.yaml.',
     '[Timer]',
     'OnCalendar=',
     ...calendars.map((calendar) => `OnCalendar=${calendar}`),

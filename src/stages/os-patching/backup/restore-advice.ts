@@ -105,7 +105,9 @@ export async function describeRestoreAsNewGuest(
     return [{ ...unusable, headline: `${subject} is ${volume}, but storage ${storage} on ${node} cannot be read: ${listed.why}` }];
   const found = listed.value.find((other) => other.volume === volume);
   if (found === undefined)
-    return [{ code: 'copy.unusable', headline: `${subject} is no longer on storage ${storage}, and a newer one may hold the damage` }];
+    return [
+      { code: 'copy.unusable', headline: `${subject} is no longer on storage ${storage}, and a newer one may have the same problem` },
+    ];
   if (found.isCorrupt === true)
     return [{ ...unusable, headline: `${subject} is ${volume}, but it has failed the backup server's verification` }];
   const guest = valueOrDefault(guests, []).find(({ vmid }) => vmid === ref.vmid);

@@ -131,7 +131,7 @@ function explainMissingCopy(guest: GuestFacts, record: MachineRecord | undefined
     record?.lastTurn === undefined
       ? `proxroll has not updated ${title}`
       : `proxroll has no snapshot or backup of ${title} from before an update`,
-    lost === undefined ? '' : `${describeCopy(lost)} is gone or corrupt, and a newer one may hold the damage`,
+    lost === undefined ? '' : `${describeCopy(lost)} is gone or corrupt, and a newer one may have the same problem`,
     'use one of your own snapshots or backups in Proxmox VE',
   );
 }

@@ -71,7 +71,7 @@ async function assignBlame(last: MachineStep, code: PauseCode | undefined, conte
   const notes = [
     describeDiscardedWrites(last, context),
     `its log from before the rollback is ${formatRunFileLocation(context.state(), buildMachineLogFileName('journal', last.node))}`,
-    ...(isUpdateBlamed ? [] : ['the damage is the same without the update, so the update was not the cause, and nothing was rejected']),
+    ...(isUpdateBlamed ? [] : ['the problem is the same without the update, so the update was not the cause, and nothing was rejected']),
   ].map(toRemark);
   return { notes, isUpdateBlamed, ...(remaining.length === 0 ? {} : { unrelatedDamage: remaining }) };
 }
@@ -79,7 +79,7 @@ async function assignBlame(last: MachineStep, code: PauseCode | undefined, conte
 async function concludeWithoutRollback(step: MachineStep, code: PauseCode | undefined, context: RunContext): Promise<FailureConclusion> {
   if (await isDamageKnownAsUnrelated(step, code, context))
     return {
-      notes: [toRemark('the guest keeps its update, because an earlier rollback did not repair the same damage')],
+      notes: [toRemark('the guest keeps its update, because an earlier rollback did not repair the same problem')],
       isUpdateBlamed: false,
     };
   // The administrator may roll the guest back, restore it or downgrade it, and the next run must not repeat the update then.

@@ -268,7 +268,7 @@ export const pveCheckExplanations: Readonly<
     more: "The dates come from `/etc/os-release`, `distro-info-data` or a built-in table. For guests in `proxroll updates`, Debian's long-term support counts, but paid extensions do not.",
   },
   'apt-holds': {
-    means: 'A Proxmox VE, kernel or Ceph package is on hold in apt and will not be updated.',
+    means: 'A Proxmox VE, kernel or Ceph package is held by apt and will not be updated.',
     fix: rich`Run ${cmd`apt-mark unhold NAME`} if the package should be updated.`,
   },
   'unattended-upgrades': {

@@ -22,7 +22,11 @@ export function renderDismissButtons({ row, summary, problems = [] }: Summarized
       question: `Stop the reminders for ${row.title}?`,
       consequences: [
         'You still hear of any new cause. This page and the reports show your name and reason.',
-        ...(hasDoubt ? ['Without an end date, its doubtful update is accepted, and the copy from before is no longer held.'] : []),
+        ...(hasDoubt
+          ? [
+              'Without an end date, it is accepted although it may be broken, and the copy from before its update is no longer kept for that.',
+            ]
+          : []),
       ],
       label: 'Stop the reminders',
       inputs: markup`<label class="reason">Reason<input type="text" name="reason" maxlength="${maxRunReasonLength}" placeholder="Optional"></label>

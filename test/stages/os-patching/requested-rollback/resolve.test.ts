@@ -241,7 +241,7 @@ test('goes no further back if the newest backup is gone', async () => {
 test('says so if a refresh has found its backups gone', async () => {
   assert.deepEqual(await refuse(await createBackedUpGuest([], {}, true)), [
     'proxroll has no snapshot or backup of ct 120 (shop) from before an update',
-    `backup ${getVolume(3)} is gone or corrupt, and a newer one may hold the damage`,
+    `backup ${getVolume(3)} is gone or corrupt, and a newer one may have the same problem`,
     ownCopies,
   ]);
 });
