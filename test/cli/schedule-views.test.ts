@@ -356,3 +356,15 @@ test('the overview shows the new state of a schedule although no page was open d
     assert.match(toText(await open('/')), /Not started: 2026-03-03 05:00, no plan is approved/);
   });
 });
+
+test('the web UI shows the hold on a schedule, and no notice announces the skipped run', async () => {
+  const site = await createSite();
+  await site.waitUntil('2026-03-02T12:00');
+  await site.type('hold nodes --reason stocktaking');
+  assert.match(await site.type('notify plan'), /Schedule nodes: no plan was sent, because its next run is on hold/);
+  await withWebUi(site, async (open) => {
+    const page = toText(await open('/'));
+    assert.match(page, /Schedule nodes is on hold until Tue 2026-03-03 09:00 \(stocktaking.*proxroll unhold nodes/);
+    assert.match(page, /Next run: Tue 2026-03-03 05:00, [^.]*, skipped because of the hold/);
+  });
+});
