@@ -54,6 +54,7 @@ import { listClusterResources } from './web-ui/list-resources.ts';
 import { readWebUiStatus, enableAndVerifyWebUi } from './web-ui/page-on-off.ts';
 import {
   addShortWindowFindings,
+  checkNodes,
   checkNodesAndRestarts,
   checkReboots,
   toReadOnlyRuntime,
@@ -208,7 +209,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       if (members === undefined) return [];
       return members.kind === 'cluster' ? members.nodes.map(({ name }) => name) : [members.ownNode];
     },
-    explainPatching: (word) => tryRead(() => explainPatching(word, toReadOnlyRuntime(runtime))),
+    explainPatching: (word) => tryRead(() => explainPatching(word, toReadOnlyRuntime(runtime), checkNodes)),
     fetchChangelogs: (plan) => fetchPlanChangelogs(localShell, plan, clock),
     describePlanDifference: (digest, plan) => describeChangesSinceApproval(store, digest, plan),
     readSavedPlan: (digest) => findPlanByDigest(store, digest),

@@ -13,7 +13,7 @@ import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { wouldAddGuest } from '../config-suggest/guest-groups.ts';
 import { suggestGuestLines } from '../config-suggest/suggest-config.ts';
-import { checkNodes } from './plan-cluster.ts';
+import type { Finding } from '../../model/run/finding.ts';
 
 export interface PatchingExplanation {
   readonly list: MachineList;
@@ -21,7 +21,10 @@ export interface PatchingExplanation {
   readonly outlooks: readonly PatchOutlook[];
 }
 
-export async function explainPatching(word: string, runtime: Runtime): Promise<PatchingExplanation> {
+type CheckNodes = (runtime: Runtime) => Promise<{ readonly findings: readonly Finding[] }>;
+
+/** @param checkNodes - Runs the checks of `proxroll check`. */
+export async function explainPatching(word: string, runtime: Runtime, checkNodes: CheckNodes): Promise<PatchingExplanation> {
   const cluster = await discoverCluster(runtime);
   const list = listDiscoveredMachines(runtime.config, cluster);
   const meanings = listMeanings(word, list.machines);
@@ -29,12 +32,12 @@ export async function explainPatching(word: string, runtime: Runtime): Promise<P
   const only = meanings.map(({ title }) => title);
   const { inventory } = await collectInventory(runtime, cluster, { fetchLists: false, only, skipsOthers: true });
   const rows = inventory.rows.filter(({ title }) => only.includes(title));
-  const explain = (row: InventoryRow) => (row.kind === 'node' ? explainNode : explainMachine)(row, cluster, runtime);
+  const explain = async (row: InventoryRow) =>
+    row.kind === 'node' ? explainNode(row, cluster, (await checkNodes(runtime)).findings) : explainMachine(row, cluster, runtime);
   return { list, outlooks: await Promise.all(rows.map(explain)) };
 }
 
-async function explainNode(row: InventoryRow, cluster: ClusterState, runtime: Runtime): Promise<PatchOutlook> {
-  const findings = (await checkNodes(runtime)).findings;
+async function explainNode(row: InventoryRow, cluster: ClusterState, findings: readonly Finding[]): Promise<PatchOutlook> {
   const { listNodeBlockers } = await import('../../stages/pve/plan/why-not.ts');
   const [blocker] = listNodeBlockers(row.name, cluster, findings);
   return { row: addSkipReason(row, blocker && { why: blocker.headline, remedy: blocker.advice }) };
