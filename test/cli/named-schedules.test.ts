@@ -78,7 +78,7 @@ test('a target that no longer exists drops out, and a schedule without any other
   assert.deepEqual(await fireTimer(program), [3, 0]);
   assert.deepEqual(countPending(program), [2, 2, 0]);
   assert.match(program.log, /no node, guest or machine matches 999.*correct schedules\.gone\.targets \(\S+:4\)/);
-  assert.match(oneLine(await program.calls(['report'])), /target 999:? no node, guest or machine matches/);
+  assert.match(oneLine(await program.calls(['report'])), /^target 999 was not patched\. No node, guest or machine matches 999/);
   assert.ok(program.disk.files.has('schedules/gone/last-start.json'));
 });
 
