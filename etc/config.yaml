@@ -15,8 +15,7 @@
 # `proxroll run`. `upgrade`, `reboot`, `windows`, `timer` and `announce_runs` override the top-level keys. Here,
 # `reboot` also applies to guests and other machines. If a machine has its own `upgrade` or `reboot`, the value
 # that does less applies. `proxroll setup` writes the first schedules and turns the timer on. After that, a
-# change takes effect when the file is saved. `proxroll hold NAME` skips the next run of one. See
-# `docs/schedule.md`.
+# change takes effect when the file is saved. `proxroll hold NAME` skips the next run of one.
 # (mapping to settings of its own)
 #schedules: {}
 

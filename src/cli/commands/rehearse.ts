@@ -161,7 +161,7 @@ export async function runRehearseCommand(
       throw new CommandRefusedError(
         'the requested failure cannot be simulated',
         error.message,
-        rich`see the list of failures in: ${cmd`man proxroll`}, or docs/running.md`,
+        rich`see the list of failures in: ${cmd`man proxroll`}, or docs/commands.md`,
       );
     if (error instanceof ScenarioFileError)
       throw new CommandRefusedError(

@@ -1,4 +1,4 @@
-/** Suggests the schedules of docs/recommended.md, at hours that avoid the owner's backup jobs. */
+/** Suggests a nightly run for the guests and one for the nodes, at hours that avoid the owner's backup jobs. */
 import { isSetInConfigFile } from '../../config/source.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { formatBackupJob, type BackupJob } from '../../model/guests/backup-job.ts';
@@ -50,7 +50,7 @@ export function suggestSchedules(
   ];
   const nodeRun = [
     '# This run patches everything, and reboots the nodes that need it. To move it, change its window too.',
-    ...(isFirm ? ['# To approve its plan first, or to restart databases only then, see docs/recommended.md.'] : []),
+    ...(isFirm ? ['# To approve its plan first, see docs/clusters.md.'] : []),
     formatEntry(nodeScheduleName(isFirm ? 'monthly' : 'weekly'), [
       `schedule: [${isFirm ? 'first sunday' : 'sun'} ${opens}]`,
       `windows: [sun ${opens}-${closes}]`,
