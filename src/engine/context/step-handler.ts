@@ -12,6 +12,7 @@ import type { AcceptableFinding } from '../../model/run/acceptance.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
 import type { MachineStageName, MachineStepName } from '../../model/plan/machine-steps.ts';
 import { isRichText, type RichText } from '../../model/text/rich-text.ts';
+import type { UpdateCommandResult } from '../../model/run/update-command-result.ts';
 
 /**
  * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-timeouts-and-attempts.ts` provides the timeouts and retry
@@ -98,6 +99,7 @@ export type StepProbeResult =
       readonly managed?: readonly HaManagedGuest[];
       readonly installed?: PackageSet;
       readonly watchedMs?: number;
+      readonly commandResult?: UpdateCommandResult;
     }
   /**
    * The step's goal is not reached yet. `alsoMs` extends the timeout, for an operation that is expected to finish on its own. `afterMs`

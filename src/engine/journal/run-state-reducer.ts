@@ -27,7 +27,7 @@ import { countResumedPauses, type HookCall } from '../../model/hooks/hook.ts';
 import { addClockReading } from '../../model/time/clock-changes.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
 import { toNoteFields, listCauses, toRemark } from '../../model/run/cause.ts';
-import { getBootedKernel, getGuestNotMovedReason, wasNodeSkippedAfterFailedDrain } from '../../compat/event-fields.ts';
+import { getBootedKernel, getCommandResult, getGuestNotMovedReason, wasNodeSkippedAfterFailedDrain } from '../../compat/event-fields.ts';
 import { parseWaveName } from './turn-waves.ts';
 
 type RunningStep = Extract<StepState, { status: 'in-flight' }>;
@@ -195,10 +195,10 @@ function reduceEvent(
       const { type, step, ...done } = event;
       const old = getPlannedStep(steps, step);
       const { startedAtMs, remembered } = old.status === 'in-flight' ? old : { startedAtMs: at, remembered: {} };
-      const kernel = omitUndefined({ kernel: getBootedKernel(event) });
+      const results = omitUndefined({ kernel: getBootedKernel(event), commandResult: getCommandResult(event) });
       const { installed: set } = event;
       const base = { ...toStepStateBase(old), ...(set === undefined ? {} : { step: { ...old.step, set } }) };
-      steps.set(step, { status: 'done', ...base, startedAtMs, endedAtMs: at, remembered, ...done, ...kernel });
+      steps.set(step, { status: 'done', ...base, startedAtMs, endedAtMs: at, remembered, ...done, ...results });
       state.haActions.push(...listUnrecordedHaMoves(event, old.step.node, state, at));
       return set === undefined || state.plan === undefined ? {} : { plan: replacePackageSet(state.plan, old.step.node, set) };
     }

@@ -5,7 +5,7 @@ import { isSameCopy, isSavedState, type CopyCheck, type GuestCopy } from '../../
 import { listHeldCopies } from '../../model/copies/held-copies.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { isRunOver, type RunState, type StepState } from '../journal/run-state.ts';
-import { findDoubt, listRemainingWorkNotes, unchangedUpdateDetail } from '../turns/remaining-work.ts';
+import { findDoubt, listRemainingWorkNotes } from '../turns/remaining-work.ts';
 import { isRestartStep, isStepOfKind, isUpgradeStep } from '../turns/turn-progress.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
 import { listBackupOmissions } from '../../model/plan/protection.ts';
@@ -123,11 +123,11 @@ export function releaseCopies(record: MachineRecord, state: RunState): MachineRe
 
 export function hasChangedSoftware(title: string, state: RunState): boolean {
   return listSteps(title, state).some(
-    (known) => isUpgradeStep(known.step) && hasMadeChange(known) && !(known.status === 'done' && known.detail === unchangedUpdateDetail),
+    (known) => isUpgradeStep(known.step) && hasMadeChange(known) && !(known.status === 'done' && known.commandResult === 'unchanged'),
   );
 }
 
 function hasMadeChange(known: StepState): boolean {
   if (known.status === 'waiting' || !(isUpgradeStep(known.step) || isRestartStep(known.step))) return false;
-  return known.status !== 'done' || (known.detail !== 'declined' && known.detail !== 'not run');
+  return known.status !== 'done' || (known.commandResult !== 'declined' && known.commandResult !== 'not run');
 }

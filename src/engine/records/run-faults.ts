@@ -10,7 +10,7 @@ import { findNodeLimit } from '../../model/run/node-limit.ts';
 import { hasTurnFailed, isUnhealthyAtEnd } from '../outcome/outcome.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
 import { hasDownloadFailed, hasRefreshFailed, type UnpatchedCauses, listUnpatchedCauses } from '../outcome/unpatched-machines.ts';
-import { failedUpdateDetail, findDoubt, listRemainingWorkNotes } from '../turns/remaining-work.ts';
+import { findDoubt, listRemainingWorkNotes } from '../turns/remaining-work.ts';
 import { isStepOfKind, isUpgradeStep } from '../turns/turn-progress.ts';
 import { findMachinePlan, listSuspectedUpdates } from '../turns/turn-updates.ts';
 import { wasRolledBack } from '../turns/machine-changes.ts';
@@ -208,7 +208,7 @@ function addFailure(record: MachineRecord, state: RunState): MachineRecord {
 }
 
 function hasStepFailed(known: StepState): boolean {
-  return known.status === 'done' ? known.detail === failedUpdateDetail : getEffectiveStepStatus(known) === 'in-flight';
+  return known.status === 'done' ? known.commandResult === 'failed' : getEffectiveStepStatus(known) === 'in-flight';
 }
 
 function isRefusedRestart(known: StepState): boolean {

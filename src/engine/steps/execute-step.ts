@@ -58,13 +58,16 @@ async function executeOnce(step: Step, context: RunContext, recheck: Recheck, re
   const execution = createStepExecution(step, context);
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
-  const recordDone = (how: 'ran' | 'found-done', { detail, kernel, managed, installed, watchedMs }: StepSuccess): Promise<void> =>
+  const recordDone = (
+    how: 'ran' | 'found-done',
+    { detail, kernel, managed, installed, watchedMs, commandResult }: StepSuccess,
+  ): Promise<void> =>
     context.record({
       type: 'step.done',
       step: step.id,
       how,
       tookMs: clock.elapsed() - beganMs,
-      ...omitUndefined({ detail, kernel, managed, installed, watchedMs }),
+      ...omitUndefined({ detail, kernel, managed, installed, watchedMs, commandResult }),
     });
 
   if (state?.status !== 'in-flight') {

@@ -2,6 +2,7 @@ import type { MachineStep } from '../../model/plan/step.ts';
 import { buildMachineStepId, getSiblingStepId } from './step-ids.ts';
 import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
 import type { Cause } from '../../model/run/cause.ts';
+import type { UpdateCommandResult } from '../../model/run/update-command-result.ts';
 
 /** Describes the work that the machine's steps left undone without failing, such as an `update` command that declined to update. */
 export function listRemainingWorkNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly Cause[] {
@@ -30,21 +31,15 @@ export function wasOnlyWorkLeftUndone(
   return packages === 0 && !rebooted && ranUpdateCommand !== true && listRemainingWorkNotes(node, state).length > 0;
 }
 
-/** The result that the step of a failed `update` command journals if the machine's turn goes on to its verification. */
-export const failedUpdateDetail = 'failed';
-
 /** Returns true if the `update` command of this step's machine has failed, and the turn has gone on nonetheless. */
 export function hasUpdateCommandFailed(step: MachineStep, { steps }: Pick<RunState, 'steps'>): boolean {
   const update = steps.get(getSiblingStepId(step, 'update-app'));
-  return update?.status === 'done' && update.detail === failedUpdateDetail;
+  return update?.status === 'done' && update.commandResult === 'failed';
 }
-
-/** The result that the step of an `update` command journals if the command found nothing to update. */
-export const unchangedUpdateDetail = 'unchanged';
 
 /** Returns true if the machine's `update` command has succeeded and said that it changed nothing. */
 export function hasUpdateCommandChangedNothing(machine: string, state: Pick<RunState, 'steps'>): boolean {
-  return hasUpdateResult(machine, unchangedUpdateDetail, state);
+  return hasUpdateResult(machine, 'unchanged', state);
 }
 
 /** Returns true if the machine's `update` command has updated some applications, and declined to update others. */
@@ -52,9 +47,9 @@ export function hasUpdateCommandRunPartly(machine: string, state: Pick<RunState,
   return hasUpdateResult(machine, 'partial', state);
 }
 
-function hasUpdateResult(machine: string, detail: string, { steps }: Pick<RunState, 'steps'>): boolean {
+function hasUpdateResult(machine: string, result: UpdateCommandResult, { steps }: Pick<RunState, 'steps'>): boolean {
   return ['guests', 'machines'].some((stage) => {
     const update = steps.get(buildMachineStepId(stage, machine, 'update-app'));
-    return update?.status === 'done' && update.detail === detail;
+    return update?.status === 'done' && update.commandResult === result;
   });
 }

@@ -27,6 +27,7 @@ import type { NodeLimit } from './node-limit.ts';
 import { listCauses, type Cause, type TurnNotes } from './cause.ts';
 import type { RichText } from '../text/rich-text.ts';
 import type { GuestRollback } from './guest-rollback.ts';
+import type { UpdateCommandResult } from './update-command-result.ts';
 
 export type RunEvent =
   | {
@@ -181,6 +182,7 @@ export type RunEvent =
       readonly installed?: PackageSet;
       /** How long a verification went on watching a machine that was already back in service. */
       readonly watchedMs?: number;
+      readonly commandResult?: UpdateCommandResult;
     }
   | { readonly type: 'change.made'; readonly change: TemporaryChange }
   /**

@@ -4,7 +4,7 @@ import { runQueries, runQuery } from '../../../clients/core/query.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { getPlannedSettings } from '../../../engine/context/planned-settings.ts';
 import { saveProgramLog } from '../../../engine/stored-runs/program-logs.ts';
-import { failedUpdateDetail, listRemainingWorkNotes, unchangedUpdateDetail } from '../../../engine/turns/remaining-work.ts';
+import { listRemainingWorkNotes } from '../../../engine/turns/remaining-work.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { unwrapQueryResultOrThrow, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
@@ -47,6 +47,7 @@ import { readAptPins } from '../package-managers/apt/command-pins.ts';
 import type { PackageManagerDriver } from '../package-managers/driver.ts';
 import { packageManagerDrivers, findDriverByName } from '../package-managers/index.ts';
 import { rich, type RichText } from '../../../model/text/rich-text.ts';
+import type { UpdateCommandResult } from '../../../model/run/update-command-result.ts';
 
 export const runUpdateCommandHandler = defineMachineStep(
   {
@@ -88,7 +89,7 @@ export const runUpdateCommandHandler = defineMachineStep(
         : 'it was changed or removed';
       const what = `the update command was not run, because ${change} after the plan was made`;
       await recordRemainingWork(node, what, formatMachineRetryCommand(node, context.state()), context);
-      return { yes: true, detail: 'not run' };
+      return endWith('not run');
     },
     pollMs: 2000,
     onTimeout: createPauseOnTimeoutHandler(
@@ -190,7 +191,7 @@ async function reportEndedJob(
     return reportFailure(step, causes.join('; '), `see ${log}; ${manualDowngradeAdvice}`, canRollBack, context);
   }
   if (verdict.kind === 'ran') return { yes: true, detail: `exit code 0; ${output}` };
-  if (verdict.kind === 'unchanged') return { yes: true, detail: unchangedUpdateDetail };
+  if (verdict.kind === 'unchanged') return endWith('unchanged');
   // A recipe has been removed from the machine, so only another run can repeat it.
   const advice = usesRecipe(step, context)
     ? rich`see ${log} and fix the cause, then: ${formatMachineRetryCommand(node, context.state())}`
@@ -206,7 +207,7 @@ async function reportEndedJob(
         ? rich`later runs try again; if this lasts, ${advice}`
         : advice;
   await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, remedy, context);
-  return { yes: true, detail: verdict.kind };
+  return endWith(verdict.kind);
 }
 
 /** A machine with half-installed packages may not boot. */
@@ -226,7 +227,11 @@ async function reportFailure(
 ): Promise<StepProbeResult> {
   if (!goesOn) throw new PauseError('upgrade.failed', { headline: `the update command of ${node} failed`, evidence, advice });
   await recordRemainingWork(node, `the update command failed (${evidence})`, advice, context);
-  return { yes: true, detail: failedUpdateDetail };
+  return endWith('failed');
+}
+
+function endWith(commandResult: UpdateCommandResult): StepProbeResult {
+  return { yes: true, detail: commandResult, commandResult };
 }
 
 const summaryLines = 3;

@@ -42,8 +42,8 @@ function startStep(kind: string, stage?: string) {
   return { status: 'in-flight', step: buildStep(kind, stage), startedAtMs: 1, remembered: {} } as const;
 }
 
-function withSteps(kinds: readonly string[], detail = ''): Partial<RunState> {
-  const done = kinds.map((kind): StepState => ({ ...startStep(kind), status: 'done', endedAtMs: 3, tookMs: 2, how: 'ran', detail }));
+function withSteps(kinds: readonly string[], result: { readonly commandResult?: 'unchanged' } = {}): Partial<RunState> {
+  const done = kinds.map((kind): StepState => ({ ...startStep(kind), status: 'done', endedAtMs: 3, tookMs: 2, how: 'ran', ...result }));
   return { steps: new Map(done.map((known) => [known.step.id, known])) };
 }
 
@@ -143,7 +143,11 @@ const knownFailureCases: readonly (readonly [string, Partial<RunState>, readonly
   ['an ignored shutdown', { droppedSteps: [startStep('restart')] }, []],
   ['the same failure', { ...withTurn({ packages: 0, failed: true }), droppedSteps: [startStep('upgrade')] }, []],
   ['a skipped turn', withTurn(unchanged), []],
-  ['an unchanged application', { ...withTurn({ packages: 0, ranUpdateCommand: true }), ...withSteps(['update-app'], 'unchanged') }, []],
+  [
+    'an unchanged application',
+    { ...withTurn({ packages: 0, ranUpdateCommand: true }), ...withSteps(['update-app'], { commandResult: 'unchanged' }) },
+    [],
+  ],
   ['an updated application', withTurn({ ...unchanged, ranUpdateCommand: true }), routineWithProblem],
   ['an installed package', withTurn({ ...unchanged, packages: 1 }), routineWithProblem],
   ['a restarted daemon', withTurn({ ...unchanged, restartedCephDaemons: 1 }), routineWithProblem],
