@@ -254,8 +254,9 @@ function findSnapshotOfEarlierRun({ node, guest }: MachineStep, context: RunCont
   return config?.known === true ? config.value.snapshots?.filter(isSnapshotBeforeUpdate).at(-1) : undefined;
 }
 
+/** This is worded before the save, so it is true with and without one. A saved state has a note of its own. */
 export function describeDiscardedWrites(step: MachineStep, context: RunContext): string {
-  return `what was written between${formatSnapshotTime(step, getTimedSnapshotName(context), context) || ' the snapshot'} and the rollback was discarded`;
+  return `what was written between${formatSnapshotTime(step, getTimedSnapshotName(context), context) || ' the snapshot'} and the rollback is no longer in the guest`;
 }
 
 /** The journal has the time of this snapshot only. */

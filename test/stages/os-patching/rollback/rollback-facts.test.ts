@@ -202,7 +202,7 @@ test("allows a person's rollback to an old snapshot for four hours after the req
   const step = createMachineStep('guests', 'vm 120 (shop)', 'roll-back', handlers.restart, '');
   assert.equal(
     describeDiscardedWrites(step, harness.context),
-    'what was written between 2026-02-22 04:00 UTC and the rollback was discarded',
+    'what was written between 2026-02-22 04:00 UTC and the rollback is no longer in the guest',
   );
   await harness.advance(239 * minuteMs);
   assert.doesNotThrow(() => assertRollbackAllowed(step, harness.context));

@@ -57,7 +57,7 @@ for (const [name, upMs, downMs] of [
     assert.match(
       await status(),
       new RegExp(
-        `${name} keeps crashing.; the guest was rolled back to its snapshot and works again; what was written between 2026-03-02 03:00 UTC and the rollback was discarded`,
+        `${name} keeps crashing.; the guest was rolled back to its snapshot and works again; what was written between 2026-03-02 03:00 UTC and the rollback is no longer in the guest`,
       ),
     );
   });
