@@ -19,7 +19,7 @@ import type { Inventory } from '../src/model/inventory/inventory.ts';
 import { buildGuestRow, buildInventory, buildNodeRow, buildReading, buildUpdate } from '../test/model/inventory/rows.ts';
 import { getJournalPath } from '../src/engine/journal/journal.ts';
 import { inlineWebAssets } from '../src/web/bundle-assets.mjs';
-import { isDisplayedEvent } from '../src/web/run-events.ts';
+import { isProgressEvent } from '../src/logging/progress-lines.ts';
 import { createSelfSignedCertificate } from '../test/builders/certificate.ts';
 import { startFakeProxmoxLogin, createTicket } from '../test/web/fake-proxmox-login.ts';
 import { readServiceMemorySettings } from './build-outputs.ts';
@@ -82,7 +82,7 @@ export const webPageBenchmark: Benchmark = {
         received = '';
         const atMs = performance.now();
         await appendFile(journal, lines[middle + index] ?? '');
-        if (!isDisplayedEvent(event)) continue;
+        if (!isProgressEvent(event)) continue;
         await waitUntil(() => received.includes('event: events'));
         waits.push(performance.now() - atMs);
       }

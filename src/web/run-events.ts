@@ -1,7 +1,8 @@
 /** Selects and words the events that the overview lists during a run. The report and the service log have all of them. */
 import { createJournalReducer } from '../engine/journal/run-state-reducer.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
-import { formatRunLogLines, isRedundantLogEvent, type RunLogLine } from '../logging/run-log.ts';
+import { formatProgressLines, isProgressEvent } from '../logging/progress-lines.ts';
+import type { RunLogLine } from '../logging/run-log.ts';
 import { describeEmptyPlan, isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
 import type { JournalEntry, RunEvent } from '../model/run/event.ts';
 import { formatMachineCounts } from '../report/status/results.ts';
@@ -20,7 +21,7 @@ const maxListedSkips = 5;
 
 /** Lists the latest events, oldest first. Each is worded with the state that the run had then, so it does not change when the run moves on. */
 export function listRecentEvents(entries: readonly JournalEntry[]): readonly DisplayedEvent[] {
-  const recent = new Set(entries.filter(({ event }) => isDisplayedEvent(event)).slice(-maxRecentEvents));
+  const recent = new Set(entries.filter(({ event }) => isProgressEvent(event)).slice(-maxRecentEvents));
   const reduce = createJournalReducer();
   return entries.flatMap((entry) => {
     const state = reduce(entry);
@@ -28,15 +29,8 @@ export function listRecentEvents(entries: readonly JournalEntry[]): readonly Dis
   });
 }
 
-/** Returns false for the journal's bookkeeping, which only repeats what the steps say. */
-export function isDisplayedEvent(event: RunEvent): boolean {
-  if (event.type === 'steps.planned') return event.failed !== undefined;
-  if (event.type === 'change.reverted') return event.staysOn !== undefined;
-  return event.type !== 'change.made' && event.type !== 'guests.probed' && !isRedundantLogEvent(event);
-}
-
 function describeEvent(event: RunEvent, state: RunState): readonly EventText[] {
-  const [line, ...acceptances] = formatRunLogLines(omitSettings(event), state);
+  const [line, ...acceptances] = formatProgressLines(omitSettings(event), state);
   return line === undefined ? [] : [{ ...line, ...rewordEvent(event) }, ...acceptances];
 }
 

@@ -402,7 +402,7 @@ test('run shows the plan, prompts, and starts only after a yes', async () => {
     'startService {"nodes":["pve2"],"plan":"4cc1b19515a6"}',
     'followRun',
   ]);
-  assert.match(out, /^nodes, one at a time[^]*2 nodes patched in 6 min 43 s/);
+  assert.match(out, /^nodes, one at a time[^]*\npve1 has work left\.[^]*\npve2 was patched\.\n\nThe run took 6 min 43 s/);
   assert.equal(exit, 0);
 });
 
@@ -471,12 +471,17 @@ const outcomes: readonly [outcome: RunCommandOutcome, exit: number, service: Reg
     { kind: 'finished', state: finished },
     0,
     /^<6>run 20261122-0400-3fa9 of homelab: 2 nodes patched/,
-    /^run 20261122-0400-3fa9 of homelab: 2 nodes patched/,
+    /^pve1 has work left\.[^]*\npve2 was patched\./,
   ],
   [{ kind: 'nothing-to-do', findings: [], plan: { ...plan, nodePlans: [] } }, 0, /^<6>nothing to do/, /Nothing to do: pve3\./],
   [{ kind: 'leaving', state: running }, 0, /^<6>pve1 is rebooting; the run continues when it is back/, /^pve1 is rebooting/],
   [{ kind: 'blocked', findings: [blocker] }, 3, /^<3>nothing was started: 1 problem found/, /^A run cannot start: 1 reason/],
-  [{ kind: 'paused', state: paused }, 4, /^<6>run 20261122-0400-3fa9 of homelab: paused/, /^run 20261122-0400-3fa9 of homelab: paused/],
+  [
+    { kind: 'paused', state: paused },
+    4,
+    /^<6>run 20261122-0400-3fa9 of homelab: paused/,
+    /^pve2 has not rejoined the cluster, so patching waits for you\./,
+  ],
   [
     { kind: 'busy', holder: 'run x on pve2' },
     5,
@@ -568,7 +573,7 @@ const statuses: readonly [obligation: string, actions: Partial<CliActions>, exit
     /^The update status is unknown\..*\n\nThis test has no inventory\nThere has been no run on this node yet\. Preview a run: proxroll plan\n/,
     /^$/,
   ],
-  ['of a finished run it must exit 0', stored(finished), 0, /^The last run ended at 04:06: 2 nodes patched/m, /^$/],
+  ['of a finished run it must exit 0', stored(finished), 0, /^The last run ended at 04:06\. 2 nodes were patched\./m, /^$/],
   ['of a paused run it must exit 4', stored(paused), 4, /paused since 2026-11-22 04:25/, /^$/],
   ['of a carried run it must exit 0', stored(running, true), 0, /running for 26 min 40 s/, /^$/],
   [
@@ -608,7 +613,10 @@ test('status lists holds with their expiry and reason, and nodes whose hold is u
 
 test('status --follow prints every event and exits with the outcome of the run', async () => {
   const { out, exit } = await runFakeCli(['status', '--follow'], { actions: { ...stored(running, true), ...started } });
-  assert.match(out, /^04:00:00 {2}run 20261122-0400-3fa9 began[^]*2 nodes patched in 6 min 43 s/);
+  assert.match(
+    out,
+    /^04:00:00 {2}run 20261122-0400-3fa9 began[^]*\npve1 has work left\.[^]*\npve2 was patched\.\n\nThe run took 6 min 43 s/,
+  );
   assert.equal(exit, 0);
 });
 
@@ -846,7 +854,7 @@ test('demo runs with its options, shows progress and ends with a report', async 
     },
   });
   assert.match(err, /^04:00:00 {2}run 20261122-0400-3fa9 began/);
-  assert.match(out, /^\nrun 20261122-0400-3fa9 of homelab: 2 nodes patched/);
+  assert.match(out, /^\npve1 has work left\.[^]*\npve2 was patched\./);
   assert.equal(exit, 0);
 });
 

@@ -100,7 +100,7 @@ for (const command of ['undrain pve2', 'cancel'])
   test(`${command} does not repeat that the node is safe to power off`, async () => {
     const program = await createDrainedProgram();
     const { out, err } = await program.calls(command.split(' '));
-    assert.match(err, /^\S+ {2}undone: vm 101 \(db\) away from pve2/m);
+    assert.match(err, /^\S+ {2}vm 101 \(db\): runs on pve2 after/m);
     assert.doesNotMatch(`${out}${err}`, /safe to work on|evacuating/);
   });
 

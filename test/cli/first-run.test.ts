@@ -122,7 +122,7 @@ for (const [world, shown] of [
     'home-nodes',
     {
       ready: /^Ready: 3 nodes, 33 packages, 3 reboots, no estimate yet\.\nStart this run\? \[y\/N\]/m,
-      end: /^The last run ended at \S+: 3 nodes patched\./m,
+      end: /^The last run ended at \S+\. 3 nodes were patched\./m,
       check: /^\$ proxroll check\nA run cannot start: 1 reason\./m,
     },
   ],
@@ -130,7 +130,7 @@ for (const [world, shown] of [
     'lone-node',
     {
       ready: /^Ready: 1 node, 11 packages, 1 reboot, no estimate yet\.\nStart this run\? \[y\/N\]/m,
-      end: /^The last run ended at \S+: 1 node patched\./m,
+      end: /^The last run ended at \S+\. pve1 was patched\./m,
       check: /^\$ proxroll check\nReady: 1 node, 11 packages, no estimate yet, 1 warning\./m,
     },
   ],

@@ -240,7 +240,7 @@ test('shows a refused start in status until a run begins', async () => {
 
   publishPackages(service.world.node('pve3'), [{ name: 'nano', from: '8.4-1', to: '8.4-2' }]);
   await service.runs();
-  assert.match(oneLine((await service.calls(['status'])).out), /3 nodes patched.*was refused/);
+  assert.match(oneLine((await service.calls(['status'])).out), /3 nodes were patched.*was refused/);
 });
 
 test('leaves a run that waits for an operator paused, with the options it was started with', async () => {

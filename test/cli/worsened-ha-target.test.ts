@@ -46,7 +46,7 @@ for (const [title, site, sent] of [
     await damagePve3();
     await publish('lxc-pve', '6.0.9-1');
     const plan = await read('plan');
-    assert.match(await read('run --yes'), /pve2 done/);
+    assert.match(await read('run --yes'), /3 nodes were patched/);
     assert.deepEqual(new Set(sentToPve3), new Set(sent));
     assert.ok(vmids.every((vmid) => world.guest(vmid).node === 'pve2'));
     const warning = /the plan still moves (.*?) to pve3 fix:.*proxroll rollback pve3/.exec(plan)?.[1];
@@ -67,5 +67,6 @@ test('the kernel that may repair the node is installed, and the HA guests go whe
 test('a fault during the moves that the HA manager has ordered pauses the run before the upgrade', async () => {
   const { world, read } = await createSite({ config: '' });
   world.log.listen(({ event }) => event.type === 'migration.started' && world.node('pve3').kernelErrors.push(hang));
-  assert.match(await read('run --yes'), /pve2 paused.*packages unchanged.*the kernel of pve3 has logged new errors/);
+  assert.match(await read('run --yes'), /The kernel of pve3 has logged new errors since its turn, so pve2 has to wait/);
+  assert.match(await read('status'), /pve2 paused.*packages unchanged.*the kernel of pve3 has logged new errors/);
 });

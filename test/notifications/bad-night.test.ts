@@ -310,7 +310,7 @@ test('an outage of the repositories quotes one error for all machines', () => {
     summary: `it reaches no repository (${errors} / and ${count} more)`,
     steps: [],
   }));
-  assert.match(readResult({}, ...skips).mail, /\nEach of them reaches no repository \(Failed to fetch http:\/\/a Timeout\)\.\n/);
+  assert.match(readResult({}, ...skips).mail, /\nIn each case, it reaches no repository \(Failed to fetch http:\/\/a Timeout\)\.\n/);
 });
 
 test('the result of a slow drain does not ask the owner to watch it', () => {

@@ -54,8 +54,7 @@ export function addDemoCommand(program: Command, session: CliSession): void {
         if (json) return;
         const command = createColourizer(environment.err.colour)('bold', 'proxroll check');
         session.printNotice('\nThat was a simulated cluster, with an update that was meant to break "shop".');
-        session.printNotice('proxroll noticed, saved its data and rolled it back. It works again.');
-        session.printNotice(`Next, on a node of your own: ${command} (changes nothing)`);
+        session.printNotice(`To check a node of your own, without changing anything, run:\n  ${command}`);
       },
     );
 }

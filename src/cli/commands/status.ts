@@ -23,6 +23,7 @@ import { isPlannedHold } from '../../model/holds-and-freezes/holds-and-freezes.t
 import { markEndedDoubts } from '../../report/status/ended-doubts.ts';
 import { printShortStatus, printVerboseStatus } from '../output/status-text.ts';
 import { listSnapshotsLeftToOwner } from '../../model/copies/copy-text.ts';
+import { summarizeRun } from '../../notifications/plain/result.ts';
 
 export function addStatusCommand(program: Command, session: CliSession): void {
   program
@@ -77,6 +78,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           inventory,
           problems,
           run: state && markEndedDoubts(state, problems),
+          runSummary: state !== undefined && isRunOver(state) ? summarizeRun(state) : [],
           earlierRuns: earlier,
           isStarting,
           drainedNode: lostDrain?.node,

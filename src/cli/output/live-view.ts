@@ -7,7 +7,7 @@ import { renderLiveViewFrame } from '../../report/status/live-frame.ts';
 import { buildMachineStatusRows } from '../../report/status/machine-rows.ts';
 import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress } from '../../report/status/progress.ts';
 import { createColourizer, type Terminal } from '../../report/terminal/terminal.ts';
-import { formatRunLogLines } from '../../logging/run-log.ts';
+import { formatProgressLines } from '../../logging/progress-lines.ts';
 
 /** Creates the live view for a terminal, and the plain log view for a pipe or a file. */
 export function createRunView(terminal: Terminal, debug: boolean): RunView {
@@ -20,7 +20,7 @@ export function createPlainLogView(terminal: Terminal, debug: boolean): RunView 
   let earlierRuns: readonly RunState[] = [];
   return {
     showEntry({ event, at }, state) {
-      for (const { level, text } of formatRunLogLines(event, state, debug))
+      for (const { level, text } of formatProgressLines(event, state, debug))
         terminal.write(`${formatTimeWithSeconds(at)}  ${level === 'info' ? text : colourize(level === 'err' ? 'red' : 'yellow', text)}\n`);
       if (event.type !== 'node.done') return;
       const progress = computeRunProgress(state, buildMachineStatusRows(state), at, earlierRuns);
@@ -58,7 +58,7 @@ export class LiveRunView implements RunView {
   showEntry(entry: JournalEntry, state: RunState): void {
     this.#state = state;
     this.#nowMs = Math.max(this.#nowMs, entry.at);
-    const lines = formatRunLogLines(entry.event, state, this.debug).map(({ text }) => `${formatTimeWithSeconds(entry.at)}  ${text}`);
+    const lines = formatProgressLines(entry.event, state, this.debug).map(({ text }) => `${formatTimeWithSeconds(entry.at)}  ${text}`);
     this.#lines = [...this.#lines, ...lines].slice(-maxBufferedLines);
     this.#draw(false);
   }

@@ -1,7 +1,7 @@
 /** Turns the outcome of a run into output for the user and an exit code for the shell. */
 import { formatHoldBlock } from '../../report/status/hold-status.ts';
 import { formatFindings } from '../../report/plan/findings.ts';
-import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.ts';
+import { buildRunStatusJson } from '../../report/status/status.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { RunCommandOutcome } from '../interfaces.ts';
 import { Exit, type ExitCode } from '../errors/exit-codes.ts';
@@ -9,6 +9,7 @@ import { formatPlanWithFindings } from './plan-output.ts';
 import type { CliSession } from '../session.ts';
 import { hasRunFailures } from '../../engine/outcome/outcome.ts';
 import { notStartedOutput, runStatusOutput } from '../json/status.ts';
+import { formatRunResult } from './run-result.ts';
 
 export function getOutcomeExitCode(outcome: RunCommandOutcome): ExitCode {
   switch (outcome.kind) {
@@ -69,7 +70,7 @@ function formatRunOutcome(session: CliSession, outcome: RunCommandOutcome): stri
     case 'paused':
     case 'abandoned':
     case 'needs-operator':
-      return formatRunStatus(outcome.state, outcome.state.lastAtMs, options);
+      return formatRunResult(outcome.state, options);
     case 'leaving':
       return formatLocalRebootNotice(outcome.state);
     case 'nothing-to-do':

@@ -1,9 +1,9 @@
 /** Shows the service's run in the terminal. Ctrl-C stops watching but does not stop the run. */
 import type { Clock } from '../../ports/clock.ts';
 import { withAlternateScreen, createRunView, type RunView } from './live-view.ts';
-import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.ts';
+import { buildRunStatusJson } from '../../report/status/status.ts';
 import type { Terminal } from '../../report/terminal/terminal.ts';
-import type { RunState } from '../../engine/journal/run-state.ts';
+import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import type { CliActions, FollowRunResult } from '../interfaces.ts';
 import { Exit, type ExitCode } from '../errors/exit-codes.ts';
 import { getFinishedRunExitCode, getPostponedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
@@ -11,8 +11,10 @@ import type { CliSession } from '../session.ts';
 import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
 import { markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import { noRunOutput, runStatusOutput } from '../json/status.ts';
-import { formatRunLogLines } from '../../logging/run-log.ts';
+import { formatProgressLines } from '../../logging/progress-lines.ts';
 import { describeRunningWork, describeSilentServiceWork, ProgressReporter } from './progress.ts';
+import { describeEarlierPauses } from './pause-paragraphs.ts';
+import { formatRunResult } from './run-result.ts';
 
 const redrawIntervalMs = 1000;
 
@@ -49,7 +51,7 @@ export async function showRunProgressUntilEnd(
         const wait = describeWait(state);
         // The live view counts the time of each step itself.
         if (wait !== undefined || terminal.isTerminal) progress.set(wait);
-        else progress.remind(describeRunningWork(state), formatRunLogLines(entry.event, state, session.globals.debug).length > 0);
+        else progress.remind(describeRunningWork(state), formatProgressLines(entry.event, state, session.globals.debug).length > 0);
         loadingEstimates ??= actions.readEarlierRuns(state.run).then((earlier) => view.setEarlierRuns?.(earlier));
       },
       interrupted.signal,
@@ -63,7 +65,7 @@ export async function showRunProgressUntilEnd(
     await redrawing;
     view.end();
   }
-  const exit = printFollowResult(session, followed, last, json);
+  const exit = await printFollowResult(session, actions, followed, last, json);
   const isDrained = followed.kind === 'ended' && isPausedForMaintenance(followed.state);
   return isDrainExpected && isDrained ? Exit.ok : exit;
 }
@@ -90,10 +92,16 @@ async function redrawUntilAborted(view: RunView, clock: Clock, signal: AbortSign
  *
  * @param last The last state that was seen while following the run.
  */
-function printFollowResult(session: CliSession, followed: FollowRunResult, last: RunState | undefined, json: boolean): ExitCode {
+async function printFollowResult(
+  session: CliSession,
+  actions: CliActions,
+  followed: FollowRunResult,
+  last: RunState | undefined,
+  json: boolean,
+): Promise<ExitCode> {
   switch (followed.kind) {
     case 'ended':
-      return printRunEnd(session, followed.state, json);
+      return printRunEnd(session, actions, followed.state, json);
     case 'no-run':
       if (json) session.printJson(noRunOutput, { phase: 'none', exit: followed.exit, log: followed.log });
       session.printNotice(followed.log.join('\n'));
@@ -117,11 +125,11 @@ function printFollowResult(session: CliSession, followed: FollowRunResult, last:
   }
 }
 
-function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitCode {
+async function printRunEnd(session: CliSession, actions: CliActions, state: RunState, json: boolean): Promise<ExitCode> {
   const isRebootingLocally = state.phase === 'running' && isLocalNodeRebooting(state);
   const shown = markIfInterrupted(state, isRebootingLocally);
   if (json) session.printJson(runStatusOutput, buildRunStatusJson(shown));
-  else if (!isRebootingLocally) session.print(`\n${formatRunStatus(shown, state.lastAtMs, session.textOptions())}`);
+  else if (!isRebootingLocally) session.print(`\n${await readRunResult(session, actions, shown)}`);
   if (state.phase === 'abandoned' && state.pausedRuns !== undefined)
     session.printNotice(`This has not ended run ${state.pausedRuns.join(', ')}, which had paused before; see: proxroll status`);
   if (state.phase === 'abandoned' && state.postponed !== undefined) return getPostponedRunExitCode(state);
@@ -139,4 +147,19 @@ function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitC
     'proxroll: the service exited during the run; find the cause with journalctl -u proxroll, then continue with proxroll resume',
   );
   return Exit.bug;
+}
+
+/** The end of a run is no all-clear while an earlier problem is open, or an earlier run is paused. */
+async function readRunResult(session: CliSession, actions: CliActions, state: RunState): Promise<string> {
+  if (!isRunOver(state)) return formatRunResult(state, session.textOptions());
+  try {
+    // Another run can be paused only if it was when this one began, or if it began while this one was interrupted.
+    const stored = state.pausedRuns === undefined && state.resumes === 0 ? [] : await actions.readRuns();
+    const runs = stored.flatMap((one) => (one.kind === 'read' ? one.state : []));
+    return formatRunResult(state, session.textOptions(), await actions.readOpenProblems(), describeEarlierPauses(runs, state));
+  } catch (error) {
+    // The run's own result and its exit code do not depend on the records.
+    const headline = `The earlier problems could not be read (${String(error)})`;
+    return formatRunResult(state, session.textOptions(), undefined, [{ level: 'minor', headline }]);
+  }
 }

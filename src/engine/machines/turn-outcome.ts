@@ -46,6 +46,7 @@ import { buildWaveName, findWave } from '../journal/turn-waves.ts';
 import { cmd, rich, type RichText, joinText } from '../../model/text/rich-text.ts';
 import { getCopyKind } from '../../model/records/rollback-snapshots.ts';
 import { formatGuestRollbackCommand, toGuestRollbackRequest } from '../../model/run/guest-rollback.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 
 export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly Cause[], context: RunContext): Promise<void> {
   const { node, stage } = machinePlan;
@@ -128,11 +129,16 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
       hostFault === undefined
         ? await concludeFailure(step, error.code, context)
         : { notes: [], isUpdateBlamed: false, faultyPool: hostFault.faultyPool };
-    const notes = [toCause(error.code, reason), ...undoFailure, ...conclusion.notes, ...(await listFailureNotes(step, context))];
+    const notes = [
+      toCause(error.code, reason, error.draft.symptoms),
+      ...undoFailure,
+      ...conclusion.notes,
+      ...(await listFailureNotes(step, context)),
+    ];
     return endFailedTurn(step, { ...conclusion, notes }, context, error.code !== 'host.silent');
   }
   const { steps, undone } = undo;
-  const why: Cause = { code: error.code, headline: reason.headline, evidence: reason.evidence };
+  const { advice: _advice, ...why } = toCause(error.code, reason, error.draft.symptoms);
   const failed = { why: String(formatCause(why)), undone: String(formatCause(undone)), causes: [why, undone] } as const;
   await context.record({ type: 'steps.planned', wave: buildWaveName('undo', step.node), steps, failed });
   await executeUndoSteps(step.node, context);
@@ -214,7 +220,7 @@ export async function executeUndoSteps(machine: string, context: RunContext): Pr
       const failure = toMachineFailure(machine, error, context);
       const reason = toFailureReason(machine, failure, context);
       const conclusion = await concludeFailure(step, failure.code, context);
-      const undoFailure = describeFailedUndoStep(step, toCause(failure.code, reason), undone, context);
+      const undoFailure = describeFailedUndoStep(step, toCause(failure.code, reason, failure.draft.symptoms), undone, context);
       const all = [why, ...undoFailure, ...conclusion.notes, ...(await listFailureNotes(step, context))];
       return endFailedTurn(step, { ...conclusion, notes: all }, context);
     }
@@ -336,8 +342,8 @@ async function listRestartNotesAfterFailure(step: MachineStep, context: RunConte
   return machinePlan === undefined || stage === undefined ? [] : listPendingRestartNotes(machinePlan, stage, context);
 }
 
-function toCause(code: CauseCode, { headline, evidence, advice }: PauseReason): Cause {
-  return { code, headline, evidence, advice };
+function toCause(code: CauseCode, { headline, evidence, advice }: PauseReason, symptoms?: readonly string[]): Cause {
+  return { code, headline, evidence, advice, ...omitUndefined({ symptoms }) };
 }
 
 function describeDoubt({ headline, advice }: Pick<PauseReason, 'headline' | 'advice'>): Cause {

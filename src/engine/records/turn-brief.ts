@@ -24,6 +24,7 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
     headline: first.headline,
     ...omitUndefined({
       evidence: first.evidence || undefined,
+      symptoms: first.symptoms,
       setback: advised === first || advised?.code === 'turn.undone' ? undefined : advised?.headline,
       wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || undefined,
       isUnchanged: judgeTurn(title, state) === 'failed-unchanged' || undefined,

@@ -101,25 +101,30 @@ function reviewShutdown(record: MachineRecord, cluster: ClusterState): MachineRe
   return { ...record, ignoredShutdown: reviewIgnoredShutdown(record.ignoredShutdown, guest, cluster.takenAtMs) };
 }
 
+/** The records keep this many symptoms of a turn. */
+const maxSymptoms = 10;
+
 /** A machine that cannot be inspected has not passed. */
 async function reviewTurn(record: MachineRecord, turn: UnverifiedTurn, cluster: ClusterState, runtime: Runtime): Promise<UnverifiedTurn> {
   const result = await runOrReturnSkipReason(record.title, runtime, () => inspectDamage(record, turn, cluster, runtime));
-  if (result === undefined) return { ...turn, isUnwatched: true, evidence: undefined };
+  if (result === undefined) return { ...turn, isUnwatched: true, evidence: undefined, symptoms: undefined };
   const { regressions, removedByRun = turn.removedByRun }: DamageInspection = 'why' in result ? { regressions: [result.why] } : result;
   const awaitsRollback = turn.isRollbackWanted === true && (record.copies ?? []).some(({ name = '' }) => turn.copies.includes(name));
   if (awaitsRollback) return { ...turn, isUnwatched: false };
   // Damage that is slow to show is hidden for a while by any turn that restarts its service.
   const isTooEarly = turn.isLate === true && Math.abs(cluster.takenAtMs - (record.lastTurn?.atMs ?? 0)) < minRecheckAgeMs;
   if (regressions.length === 0) return isTooEarly && record.lastTurn?.run !== turn.run ? turn : { ...turn, verdict: 'passed' };
-  const text = [...new Set(regressions)].join('; ');
-  const evidence = toSingleLine(runtime.redact?.(text) ?? text, maxReasonLength);
+  const symptoms = [...new Set(regressions)]
+    .slice(0, maxSymptoms)
+    .map((text) => toSingleLine(runtime.redact?.(text) ?? text, maxReasonLength));
   const isOnlyHalfInstalled = regressions.every((regression) => regression === halfInstalled) || undefined;
   return {
     ...turn,
     verdict: turn.verdict === 'unknown' ? 'broken' : turn.verdict,
     isUnwatched: false,
     removedByRun,
-    evidence,
+    evidence: toSingleLine(symptoms.join('; '), maxReasonLength),
+    symptoms,
     isOnlyHalfInstalled,
   };
 }

@@ -1,6 +1,6 @@
 /** Defines the row that every view shows for a machine: its state, whether it needs a person, and its oldest missing security fix. */
 import { omitUndefined } from '../omit-undefined.ts';
-import { needsOwner, formatProblemLabel } from '../records/open-problems.ts';
+import { needsNothing, needsOwner, formatProblemLabel } from '../records/open-problems.ts';
 import type { TimerOutlook } from '../schedules/timer-outlook.ts';
 import { listExposures, type Exposure } from './exposure.ts';
 import { isUnscheduled, type InventoryRow } from './inventory.ts';
@@ -111,7 +111,8 @@ function decideLevel(
   const problems = assessed.problems?.filter(needsOwner) ?? [];
   const dismissed = assessed.problems?.filter(({ dismissal }) => dismissal !== undefined) ?? [];
   if (status === 'got-worse' || problems.some(({ kind }) => kind === 'damage' || kind === 'worse')) return { level: 'broken' };
-  if (problems.length > 0) return { level: 'attention' };
+  if (!problems.every(needsNothing)) return { level: 'attention' };
+  if (problems.length > 0) return { level: 'routine' };
   const hasOtherCause = row.drainedSinceMs !== undefined || dismissed.some(({ facts }) => facts?.hasOtherCause === true);
   // A dismissed choice does not explain why the machine's data is missing.
   const isUnexplained = (status === 'unknown' || status === 'stale') && dismissed.every(({ facts }) => facts?.isChoice === true);

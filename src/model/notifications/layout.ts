@@ -27,7 +27,7 @@ export interface MailBlock {
 
 export function getHeadline({ plain = [], outcome }: Pick<NotificationMessage, 'plain' | 'outcome'>): string {
   const [first] = sortParagraphs(plain);
-  const isGoodNews = first?.level === 'success' && !first.headline.includes(', but ');
+  const isGoodNews = first?.level === 'success' && first.namesOpenProblem !== true;
   return `${limitWords(first?.headline ?? outcome)}${isGoodNews ? formatOpenProblemNote(plain) : ''}`;
 }
 
@@ -75,6 +75,17 @@ export function formatParts(parts: readonly TextPart[]): string {
       return `${separator}${kind === 'command' ? '    ' : ''}${text}`;
     })
     .join('');
+}
+
+/** Returns what follows a headline, with adjacent sentences joined. */
+export function listStatementParts({ details = [], advice = [] }: Statement): readonly TextPart[] {
+  const joined: TextPart[] = [];
+  for (const part of toParts(details, advice)) {
+    const last = joined.at(-1);
+    if (part.kind === 'prose' && last?.kind === 'prose') joined[joined.length - 1] = { ...last, text: `${last.text} ${part.text}` };
+    else joined.push(part);
+  }
+  return joined;
 }
 
 function toParts(sentences: readonly string[], advice: readonly AdviceStep[]): readonly TextPart[] {

@@ -28,6 +28,8 @@ export const paragraphSchema = statementSchema.extend({
   machines: z.array(z.string()).readonly().optional(),
   /** True if it repeats what an earlier message has said. */
   isEarlier: z.literal(true).optional(),
+  /** True if good news says itself that its machine still has a problem. */
+  namesOpenProblem: z.literal(true).optional(),
   /** It replaces the headline in the body of a mail, for example to name all the machines that the headline only counts. */
   fullHeadline: z.string().optional(),
   /** What a mail says about single machines of a group. */

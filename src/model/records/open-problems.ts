@@ -48,6 +48,8 @@ export interface ProblemFacts extends Partial<TurnBrief> {
   readonly hasOtherCause?: true;
   /** Set for damage that no step has reported. */
   readonly state?: 'stopped' | 'autostart-off' | 'failed-later';
+  /** The first of the symptoms that the last refresh still found. */
+  readonly presentSymptom?: string;
   /** A symptom of the damage that the machine had before the turn that the problem describes. */
   readonly earlierDamage?: string;
   /** True if the machine is not known to work, because of this problem or another. */
@@ -86,6 +88,15 @@ export const problemLabels: Readonly<Record<ProblemKind, string>> = {
 /** A dismissal stops the reminders of damage, but no view may call a damaged machine fine. */
 export function needsOwner({ kind, isUnwatched, dismissal }: MachineProblem): boolean {
   return isUnwatched !== true && (dismissal === undefined || kind === 'damage' || kind === 'worse');
+}
+
+export function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
+  return kind === 'failure' && facts?.rollback !== undefined && facts.isUnverified !== true;
+}
+
+/** Returns true if a rollback has repaired the guest, and later runs deal with its update. The problem then only informs the owner. */
+export function needsNothing(problem: MachineProblem): boolean {
+  return worksAfterRollback(problem) && problem.facts?.setback === undefined && problem.facts?.missingFix === undefined;
 }
 
 export function formatProblemLabel({ kind, isUnwatched, dismissal, facts }: MachineProblem): string {
@@ -156,6 +167,7 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
   const others = faults.filter((fault) => fault !== first);
   // Until a refresh has inspected the further damage, the present symptoms are only those of the earlier one.
   const inspected = further !== undefined && further.evidence === undefined ? [] : [first, ...others];
+  const present = [...new Set(inspected.flatMap(({ symptoms, evidence }) => symptoms ?? evidence ?? []))];
   const held = listHeldCopies(record).filter(({ name = '' }) => faults.some(({ copies }) => copies?.includes(name)));
   const saved = kind === 'damage' || kind === 'failure' ? record.copies?.filter(isSavedState).at(-1) : undefined;
   const retrieval = saved?.isMissing === true ? [] : (saved?.advice ?? []);
@@ -166,11 +178,11 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
     faultyPool: first.faultyPool,
     facts: {
       ...collectFacts(record, first, held),
-      ...omitUndefined({ earlierDamage: further && findEarlierSymptom(further, others) }),
+      ...omitUndefined({ earlierDamage: further && findEarlierSymptom(further, others), presentSymptom: present[0] }),
       causeIds: faults.flatMap((fault) => listFaultCauseIds(kind, fault, record)),
     },
     remedy: formatAdviceLine(steps) || undefined,
-    evidence: [...new Set(inspected.flatMap(({ evidence }) => evidence?.split('; ') ?? []))].join('; ') || undefined,
+    evidence: present.join('; ') || undefined,
     isUnconfirmed: faults.every(({ verdict }) => verdict === 'unknown') || undefined,
     isOnlyHalfInstalled: faults.every(({ isOnlyHalfInstalled }) => isOnlyHalfInstalled === true) || undefined,
     isUnwatched: faults.every(({ isUnwatched }) => isUnwatched === true) || undefined,
@@ -195,7 +207,8 @@ function findFurtherDamage(faults: readonly AnyFault[]): AnyFault | undefined {
 }
 
 function findEarlierSymptom(further: AnyFault, earlier: readonly AnyFault[]): string | undefined {
-  const listSymptoms = ({ evidence, brief, cause }: AnyFault): readonly string[] => (evidence ?? brief?.evidence ?? cause).split('; ');
+  const listSymptoms = ({ symptoms, evidence, brief, cause }: AnyFault): readonly string[] =>
+    [symptoms ?? evidence ?? brief?.symptoms ?? brief?.evidence ?? cause].flat();
   return earlier.flatMap(listSymptoms).find((symptom) => !listSymptoms(further).includes(symptom));
 }
 

@@ -7,10 +7,14 @@ export const adviceSchema = z.array(z.object({ text: z.string(), command: z.stri
 export const faultSchema = z.object({ code: z.string().optional(), cause: z.string(), advice: adviceSchema, sinceMs: z.number() });
 export type Fault = Readonly<z.infer<typeof faultSchema>>;
 
+/** The parts of the `evidence` beside it. Releases up to 0.9.0 did not store them, so their evidence counts as one symptom. */
+const symptomsSchema = z.array(z.string()).readonly().optional();
+
 const turnBriefSchema = z.object({
   /** The turn's first cause. */
   headline: z.string(),
   evidence: z.string().optional(),
+  symptoms: symptomsSchema,
   /** What has kept a node from its reboot. */
   rebootObstacle: z.string().optional(),
   /** The guests that did not leave that node. */
@@ -64,6 +68,7 @@ export const unverifiedTurnSchema = turnFaultSchema.extend({
   /** What a doubtful turn has installed, as `name=version`, if that may be the cause. */
   versions: z.array(z.string()).readonly().optional(),
   evidence: z.string().optional(),
+  symptoms: symptomsSchema,
   removedByRun: z.array(z.string()).readonly().optional(),
 });
 export type UnverifiedTurn = Readonly<z.infer<typeof unverifiedTurnSchema>>;

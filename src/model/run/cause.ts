@@ -25,6 +25,8 @@ export interface Cause {
   /** It is empty if the advice continues that of the previous cause. */
   readonly headline: string;
   readonly evidence?: string;
+  /** What a verification has found wrong, which `evidence` says as one text. */
+  readonly symptoms?: readonly string[];
   /** The only field that holds commands. It never quotes a machine. */
   readonly advice?: RichText;
   /** The snapshot or backup that this is about. */

@@ -121,10 +121,12 @@ export interface PauseReasonTemplate extends Omit<PauseReason, 'advice'> {
   readonly failedGuests?: readonly number[];
   /** The node on which `failedGuests` have failed, if that is not the node whose turn it is. */
   readonly failedOn?: string;
+  /** What a verification has found wrong, which `evidence` says as one text. */
+  readonly symptoms?: readonly string[];
 }
 
 export function toPauseReason(
-  { remedy: _remedy, failedGuests: _failedGuests, failedOn: _failedOn, ...draft }: PauseReasonTemplate,
+  { remedy: _remedy, failedGuests: _failedGuests, failedOn: _failedOn, symptoms: _symptoms, ...draft }: PauseReasonTemplate,
   retryCommand: RichText,
 ): PauseReason {
   return { ...draft, advice: isRichText(draft.advice) ? draft.advice : draft.advice(retryCommand) };

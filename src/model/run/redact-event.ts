@@ -8,6 +8,7 @@ import { isRichText } from '../text/rich-text.ts';
 export const proseFields: ReadonlySet<string> = new Set([
   'headline',
   'evidence',
+  'symptoms',
   'advice',
   'preconditions',
   'takesBack',

@@ -7,7 +7,7 @@ import { pluralize } from '../../model/text/format.ts';
 import { getShortName } from '../../report/status/problem-text.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
 import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.ts';
-import { groupStatements, type MachineStatement } from './problems.ts';
+import { buildStatement, groupStatements } from './problems.ts';
 import { capitalize, punctuate } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 import { describeNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts';
@@ -58,11 +58,7 @@ export function describeUnlocks({ warnings }: RunState): readonly Paragraph[] {
   return groupStatements(
     warnings
       .filter(({ needsUnlock }) => needsUnlock === true)
-      .map(({ subject, headline }): MachineStatement => ({
-        ...buildParagraph('urgent', '', [headline]),
-        machine: subject,
-        predicates: ['needs you to unlock it', 'need you to unlock them'],
-      })),
+      .map(({ subject, headline }) => buildStatement(subject, 'urgent', ['needs you to unlock it', 'need you to unlock them'], [headline])),
   );
 }
 

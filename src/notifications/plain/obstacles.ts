@@ -7,7 +7,7 @@ import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { formatCauseWithoutAdvice } from '../../model/run/cause.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { describeObstacle } from '../../model/run/node-limit.ts';
-import { groupStatements, type MachineStatement } from './problems.ts';
+import { buildStatement, groupStatements, type MachineStatement } from './problems.ts';
 import { omitDestructiveAlternatives, buildParagraph } from './sentences.ts';
 
 const recheckNote = 'the run checks that again when it starts';
@@ -20,11 +20,7 @@ export function describeObstacles({ nodePlans, skippedMachines }: Plan, limits: 
     .map((skip): MachineStatement => {
       const causes = listSkipCauses(skip);
       const remedy = causes.find(({ advice }) => advice !== undefined)?.advice ?? skip.remedy;
-      return {
-        ...buildParagraph('important', '', causes.map(formatCauseWithoutAdvice), remedy),
-        machine: skip.subject,
-        predicates: [predicate, predicate],
-      };
+      return buildStatement(skip.subject, 'important', [predicate, predicate], causes.map(formatCauseWithoutAdvice), remedy);
     });
   return [
     ...limits.map((limit) => {

@@ -2,14 +2,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Paragraph, ParagraphLevel, Statement } from '../../model/notifications/paragraph.ts';
 import { problemKinds, type ProblemKind } from '../../model/records/machine-record.ts';
-import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
+import { omitRepeatedProblems, worksAfterRollback, type MachineProblem } from '../../model/records/open-problems.ts';
 import { formatDays } from '../../model/text/format.ts';
-import { describeProblem, getShortName, worksAfterRollback } from '../../report/status/problem-text.ts';
+import { describeProblem, getShortName, type Predicates } from '../../report/status/problem-text.ts';
 import type { Alert } from '../news-and-reminders.ts';
-import { capitalize, toInstructions } from '../../model/text/sentences.ts';
+import { capitalize, toInstructions, toSentence } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 import { describeLeftSnapshot, leftSnapshotAdvice, type LeftSnapshot } from '../../model/copies/copy-text.ts';
-import { rich } from '../../model/text/rich-text.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 
 /** A mail explains this many different cases of a group, and only names the other machines. */
 const maxMembers = 8;
@@ -18,27 +20,37 @@ const recentMs = 3 * 86_400_000;
 const outdatedNote = { text: 'That is from an earlier check, so ignore it if you have fixed the cause since.' } as const;
 const statusAdvice = [{ text: 'To see what to do, run', command: 'proxroll status' }] as const;
 
-export interface MachineStatement extends Omit<Statement, 'headline'> {
+export interface MachineStatement extends Pick<Paragraph, 'level' | 'advice' | 'namesOpenProblem'> {
   readonly machine: string;
-  readonly level: ParagraphLevel;
-  /** What is said of one such machine, and of several. */
-  readonly predicates: readonly [singular: string, plural: string];
+  readonly predicates: Predicates;
+  /** The causes and consequences, in lower case. */
+  readonly clauses?: readonly string[];
+}
+
+export function buildStatement(
+  machine: string,
+  level: ParagraphLevel,
+  predicates: Predicates,
+  clauses: readonly string[],
+  advice: RichText = '',
+): MachineStatement {
+  return { machine, level, predicates, clauses: clauses.filter((clause) => clause !== ''), advice: toInstructions(toAdviceSteps(advice)) };
 }
 
 /** Machines in the same condition share a paragraph, so that thirty failures make no longer a push than three. */
 export function groupStatements(statements: readonly MachineStatement[]): readonly Paragraph[] {
   const merge = (group: readonly [MachineStatement, ...MachineStatement[]]): readonly Paragraph[] => {
-    const [{ machine, level, predicates, details, advice }] = group;
+    const [{ machine, level, predicates, clauses, advice, namesOpenProblem }] = group;
     const machines = group.map(({ machine }) => machine);
-    const shared = {
-      details: group.every((other) => isDeepStrictEqual(other.details, details)) ? details : [],
-      advice: group.every((other) => isDeepStrictEqual(other.advice, advice)) ? advice : [],
-    };
-    const own = new Set(machines).size > 1 ? { details: applyToEach(shared.details) } : { advice: nameMachine(machine, shared.advice) };
-    return describeMachines(level, machines, ...predicates).map((paragraph) => ({ ...paragraph, ...shared, ...own, machines }));
+    const isShared = new Set(machines).size > 1;
+    const hasSameCauses = group.every((other) => isDeepStrictEqual(describeCauses(other.clauses), describeCauses(clauses)));
+    const details = hasSameCauses ? describeCauses(clauses, isShared) : [];
+    const steps = group.every((other) => isDeepStrictEqual(other.advice, advice)) ? advice : [];
+    const body = { details, advice: isShared ? steps : nameMachine(machine, steps), machines, ...omitUndefined({ namesOpenProblem }) };
+    return describeMachines(level, machines, ...predicates).map((paragraph) => ({ ...paragraph, ...body }));
   };
   return groupBy(statements, ({ level, predicates }) => `${level}/${predicates[0]}`).flatMap((group) => {
-    const cases = groupBy(group, ({ details, advice }) => JSON.stringify([details, advice])).flatMap(merge);
+    const cases = groupBy(group, ({ clauses, advice }) => JSON.stringify([describeCauses(clauses), advice])).flatMap(merge);
     if (cases.length < 3) return cases;
     const members = cases
       .slice(0, maxMembers)
@@ -53,22 +65,9 @@ function nameMachine(title: string, advice: Statement['advice']): Statement['adv
   return advice?.map((step) => ({ ...step, text: step.text.replace(/(?<=\bon )the machine\b/i, () => getShortName(title)) }));
 }
 
-/** A cause is worded for one machine, so its "it" has nothing to refer to after several names. */
-function applyToEach(details: readonly string[] = []): readonly string[] {
-  return details.map((text) =>
-    text
-      .replace(/^Its node /, 'Their node ')
-      .replace(/^It /, 'Each of them ')
-      .replace(/^Its /, "Each one's "),
-  );
-}
-
-const pluralForms = new Map(
-  Object.entries({ is: 'are', was: 'were', has: 'have', lacks: 'lack', needs: 'need', works: 'work', its: 'their' }),
-);
-
-function toPlural(predicate: string): string {
-  return predicate.replaceAll(/because .*|\w+/g, (word) => pluralForms.get(word) ?? word);
+/** A cause is worded for one machine, so after several names its "it" needs something to refer to. */
+function describeCauses(clauses: readonly string[] = [], isShared = false): readonly string[] {
+  return clauses.map((clause, index) => toSentence(isShared && index === 0 ? `in each case, ${clause}` : clause));
 }
 
 /** What is down comes first, and then a rollback, because it has discarded data. */
@@ -81,12 +80,12 @@ export function stateProblems(problems: readonly MachineProblem[], nowMs: number
       isRolledBack: worksAfterRollback(problem),
     }))
     .sort((a, b) => Number(b.urgency === 'down') - Number(a.urgency === 'down') || Number(b.isRolledBack) - Number(a.isRolledBack))
-    .map(({ machine, code, urgency, condition, details, advice }) => ({
+    .map(({ machine, code, urgency, predicates, clauses, advice }) => ({
       machine,
       // A guest that has ignored its shutdown runs as it did before.
       level: urgency === 'none' || (urgency === 'waits' && code === 'reboot.refused') ? 'important' : 'urgent',
-      predicates: [condition, toPlural(condition)],
-      details,
+      predicates,
+      clauses,
       advice: toInstructions(advice),
     }));
 }
@@ -162,7 +161,7 @@ function describeWithAge(alerts: readonly Alert[], nowMs: number): readonly Para
 }
 
 /** A problem also ends if its machine is deleted, or accepted as it is, so these do not claim that it works. */
-const endings: Readonly<Partial<Record<ProblemKind, MachineStatement['predicates']>>> = {
+const endings: Readonly<Partial<Record<ProblemKind, Predicates>>> = {
   damage: ['no longer needs repair', 'no longer need repair'],
   worse: ['no longer has trouble with its kernel', 'no longer have trouble with their kernel'],
   failure: ['no longer needs attention for its failed update', 'no longer need attention for their failed updates'],
@@ -202,14 +201,15 @@ function describeEnds(ended: readonly Alert[]): readonly Paragraph[] {
         const ending = kind === 'unpatched' && whyLeftOut !== undefined ? leftOut : kind && endings[kind];
         const [one, many] = ending ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];
         if (remaining === undefined) return { machine: subject, level: 'success', predicates: [one, many] };
-        const condition =
+        const [stillOne, stillMany] =
           remainingProblem === undefined
-            ? `still has a problem (${remaining})`
-            : describeProblem(remainingProblem, remainingProblem.sinceMs).condition;
+            ? [`still has a problem (${remaining})`, `still have a problem (${remaining})`]
+            : describeProblem(remainingProblem, remainingProblem.sinceMs).predicates;
         return {
           machine: subject,
           level: 'success',
-          predicates: [`${one}, but ${condition}`, `${many}, but ${toPlural(condition)}`],
+          predicates: [`${one}, but ${stillOne}`, `${many}, but ${stillMany}`],
+          namesOpenProblem: true,
           advice: remainingProblem === undefined ? statusAdvice : [],
         };
       },

@@ -1,6 +1,6 @@
 /** Words the end of a run: what is down, what else needs the owner, and one line for what went well. */
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { hasTurnFailed, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
+import { hasRunFailures, hasTurnFailed, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
 import { listSkippedMachines } from '../../engine/outcome/skipped-machines.ts';
 import { listUnpatchedMachines, isSkipExpected } from '../../engine/outcome/unpatched-machines.ts';
 import { wasRolledBack } from '../../engine/turns/machine-changes.ts';
@@ -22,9 +22,10 @@ import { formatPastTime } from '../../report/status/past-times.ts';
 import { getShortName } from '../../report/status/problem-text.ts';
 import { formatMachineCounts, groupCompletedWork } from '../../report/status/results.ts';
 import { describeChangesLeft, describeStoppedGuests, describeUnlocks, describeWarnings } from './leftovers.ts';
-import { describeEarlierProblems, groupStatements, stateProblems, type MachineStatement } from './problems.ts';
+import { buildStatement, describeEarlierProblems, groupStatements, stateProblems, type MachineStatement } from './problems.ts';
 import { capitalize } from '../../model/text/sentences.ts';
 import { omitDestructiveAlternatives, buildParagraph, describeMachines, groupBy } from './sentences.ts';
+import { describeTargets } from '../../model/plan/targets.ts';
 
 /** @param problems - All open problems. The journal supplies the wording for a machine that has none, so no failure depends on them. */
 export function describeResult(
@@ -33,7 +34,9 @@ export function describeResult(
   otherRuns: readonly Paragraph[] = [],
 ): readonly Paragraph[] {
   const own = groupBy(
-    problems.filter(({ run }) => run === state.run).sort((a, b) => Number(isReported(b)) - Number(isReported(a))),
+    problems
+      .filter(({ run, kind, machine }) => run === state.run && !(kind === 'doubt' && hasRequestedRollbackFailed(machine, state)))
+      .sort((a, b) => Number(isReported(b)) - Number(isReported(a))),
     ({ machine }) => machine,
   ).map(([worst]) => worst);
   const explained = own.map(({ machine }) => machine);
@@ -73,6 +76,25 @@ export function describeResult(
     ...describeEarlierProblems(earlier, state.lastAtMs),
     ...summary.map((headline) => buildParagraph('success', headline, isAllClear ? ['you need to do nothing'] : [])),
   ];
+}
+
+/** Returns the headlines about the run as a whole, for a view that lists the open problems itself. */
+export function summarizeRun(state: RunState): readonly string[] {
+  const earlyEnd = describeEarlyEnd(state).map(({ headline }) => headline);
+  const isIncomplete = state.phase === 'finished' && hasRunFailures(state);
+  const unhealthy = state.unhealthy?.map(({ subject }) => subject) ?? [];
+  return [
+    ...earlyEnd,
+    ...(isIncomplete ? ['It was incomplete'] : []),
+    ...summarizeSuccess(state, unhealthy, isIncomplete || earlyEnd.length > 0),
+    ...(state.targets === undefined ? [] : [`It covered ${describeTargets(state.targets)}`]),
+  ];
+}
+
+/** The turn of such a rollback knows how it can succeed, which the doubt that it leaves does not. */
+function hasRequestedRollbackFailed(machine: string, state: RunState): boolean {
+  const hasFailed = state.nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn));
+  return state.guestRollback?.title === machine && hasFailed && !wasRolledBack(machine, state);
 }
 
 function isReported({ isUnwatched, dismissal }: MachineProblem): boolean {
@@ -148,6 +170,7 @@ const predicates = {
   down: ['is down', 'are down'],
   displaced: ['is not where it was planned', 'are not where they were planned'],
   failed: ['could not be updated', 'could not be updated'],
+  notRolledBack: ['was not rolled back', 'were not rolled back'],
   skipped: ['was not patched', 'were not patched'],
   restart: ['still needs a restart', 'still need a restart'],
   unfinished: ['has work left', 'have work left'],
@@ -162,11 +185,9 @@ function stateCauses(
 ): MachineStatement {
   const isRestart = causes.every(({ code }) => code === 'restart.due' || code === 'restart.withheld');
   const own = causes.filter(({ copy }) => copy === undefined);
-  return {
-    ...buildParagraph(level, '', own.map(formatCauseWithoutAdvice), own.find(({ advice }) => advice !== undefined)?.advice ?? remedy),
-    machine,
-    predicates: predicates[isRestart && causes.length > 0 ? 'restart' : condition],
-  };
+  const advice = own.find((cause) => cause.advice !== undefined)?.advice ?? remedy;
+  const wording = predicates[isRestart && causes.length > 0 ? 'restart' : condition];
+  return buildStatement(machine, level, wording, own.map(formatCauseWithoutAdvice), advice);
 }
 
 function listFinalFindings({ after, unhealthy = [], temporaryChanges }: RunState): readonly MachineStatement[] {
@@ -193,7 +214,8 @@ function listUnfinishedWork(state: RunState): readonly MachineStatement[] {
     ...state.nodesDone
       .filter((turn) => hasTurnFailed(turn) || listRemainingCauses(turn).length > 0)
       .map((turn) => {
-        const condition = hasTurnFailed(turn) ? 'failed' : wasTurnSkipped(turn, state) ? 'skipped' : 'unfinished';
+        const failure = hasRequestedRollbackFailed(turn.node, state) ? 'notRolledBack' : 'failed';
+        const condition = hasTurnFailed(turn) ? failure : wasTurnSkipped(turn, state) ? 'skipped' : 'unfinished';
         const mayBeDown = turn.failed === true && (turn.packages > 0 || turn.rebooted) && !wasRolledBack(turn.node, state);
         return stateCauses(turn.node, mayBeDown ? 'urgent' : 'important', condition, listRemainingCauses(turn));
       }),

@@ -1,7 +1,7 @@
 /** Words a machine's problem for somebody who has just woken up. `status`, the web UI and the messages all show this text. */
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { isHookRecordTitle } from '../../model/hooks/hook.ts';
-import type { MachineProblem, ProblemFacts } from '../../model/records/open-problems.ts';
+import { needsNothing, worksAfterRollback, type MachineProblem, type ProblemFacts } from '../../model/records/open-problems.ts';
 import { formatGuestRollbackCommand } from '../../model/run/guest-rollback.ts';
 import { continuesAction, type AdviceStep } from '../../model/text/advice-steps.ts';
 import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
@@ -14,11 +14,16 @@ import { formatPastDate, formatPastPeriod, formatPastTime } from './past-times.t
 /** A machine that `waits` may well work, but only a person can end its problem. With `none`, nobody has to hurry. */
 export type Urgency = 'down' | 'waits' | 'none';
 
+/** What is said of one machine, and of several. */
+export type Predicates = readonly [singular: string, plural: string];
+
 export interface ProblemText {
   /** A clause that names the machine, without a full stop. */
   readonly headline: string;
   /** What the headline says of the machine. */
-  readonly condition: string;
+  readonly predicates: Predicates;
+  /** The details in lower case, for a view that says them of several machines. */
+  readonly clauses: readonly string[];
   /** The cause, and any consequence, as sentences. They may quote the machine. */
   readonly details: readonly string[];
   /** The best way forward. A text before a command has no closing punctuation. */
@@ -31,21 +36,23 @@ const maxEvidenceClauses = 2;
 const lastingMs = 3 * 86_400_000;
 
 export function describeProblem(problem: MachineProblem, nowMs: number): ProblemText {
-  const [condition, urgency] = judgeCondition(problem);
+  const [condition, urgency] = judgeCondition(problem, grammar[0]);
   const { machine, kind, isUnwatched, facts = {} } = problem;
   const isSkippedReboot = kind === 'unpatched' && facts.rebootObstacle !== undefined;
   const causes = isSkippedReboot ? (facts.evidence?.split('; ', maxEvidenceClauses).map(quote) ?? []) : [describeCause(problem)];
+  const clauses = [
+    ...causes,
+    facts.earlierDamage && `its earlier damage also remains (${quote(facts.earlierDamage)})`,
+    facts.unusedUpdate && `the first suspect is ${facts.unusedUpdate.description}`,
+    describeMissingFix(problem, nowMs),
+    describeConsequence(problem, nowMs),
+  ].flatMap((text) => text || []);
   const advice = addRetryAdvice(chooseAdvice(problem, nowMs), problem).map((step) => endWaiting(step, problem, nowMs));
   return {
     headline: `${getShortName(machine)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
-    condition,
-    details: [
-      ...causes,
-      facts.earlierDamage && `its earlier damage also remains (${quote(facts.earlierDamage)})`,
-      facts.unusedUpdate && `the first suspect is ${facts.unusedUpdate.description}`,
-      describeMissingFix(problem, nowMs),
-      describeConsequence(problem, nowMs),
-    ].flatMap((text) => (text ? toSentence(text) : [])),
+    predicates: [condition, judgeCondition(problem, grammar[1])[0]],
+    clauses,
+    details: clauses.map(toSentence),
     advice: toInstructions(isSkippedReboot ? [...advice, ...adviseSkippedReboot(problem)] : advice),
     urgency: isUnwatched === true ? 'none' : urgency,
   };
@@ -56,54 +63,66 @@ export function getShortName(title: string): string {
   return parseGuestTitle(title)?.name ?? title;
 }
 
-function judgeCondition(problem: MachineProblem): readonly [string, Urgency] {
+/** The forms of the verbs and the pronoun for one machine, and for several. */
+const grammar = [
+  { is: 'is', was: 'was', has: 'has', lacks: 'lacks', needs: 'needs', works: 'works', its: 'its' },
+  { is: 'are', was: 'were', has: 'have', lacks: 'lack', needs: 'need', works: 'work', its: 'their' },
+] as const;
+type Grammar = (typeof grammar)[number];
+
+function judgeCondition(problem: MachineProblem, forms: Grammar): readonly [string, Urgency] {
   const { machine, kind, facts = {} } = problem;
+  const { is, was, has, needs, its } = forms;
   switch (kind) {
     case 'damage':
-      return judgeDamage(problem);
+      return judgeDamage(problem, forms);
     case 'worse':
-      return ['has got worse on its new kernel', 'waits'];
+      return [`${has} got worse on ${its} new kernel`, 'waits'];
     case 'failure':
-      if (isHookRecordTitle(machine)) return ['has failed', 'waits'];
-      if (facts.code === 'certificate.failed') return ['was not renewed', 'none'];
-      if (facts.isUnchanged === true) return ['was not patched', 'none'];
-      if (facts.code === 'hook.failed' && facts.rollback === undefined) return ['has a hook that failed', 'none'];
-      return [describeFailedUpdate(problem), 'none'];
+      if (isHookRecordTitle(machine)) return [`${has} failed`, 'waits'];
+      if (facts.code === 'certificate.failed') return [`${was} not renewed`, 'none'];
+      if (facts.isUnchanged === true) return [`${was} not patched`, 'none'];
+      if (facts.code === 'hook.failed' && facts.rollback === undefined) return [`${has} a hook that failed`, 'none'];
+      return [describeFailedUpdate(problem, forms), 'none'];
     case 'doubt':
-      return [`may be broken after its ${facts.rollback === undefined ? 'update' : 'rollback'}`, 'none'];
+      return [`may be broken after ${its} ${facts.rollback === undefined ? 'update' : 'rollback'}`, 'none'];
     case 'unpatched':
       // "Needs a restart" would invite the very reboot that the obstacle makes unsafe.
       if (facts.rebootObstacle !== undefined)
-        return [`was not rebooted, because ${facts.rebootObstacle.replaceAll('; ', ', and ')}`, 'none'];
-      return [facts.code === 'restart.due' || facts.code === 'restart.withheld' ? 'still needs a restart' : 'was not patched', 'none'];
+        return [`${was} not rebooted, because ${facts.rebootObstacle.replaceAll('; ', ', and ')}`, 'none'];
+      return [
+        facts.code === 'restart.due' || facts.code === 'restart.withheld' ? `still ${needs} a restart` : `${was} not patched`,
+        'none',
+      ];
     case 'possibly-worse':
-      return ['may have got worse on its new kernel', 'none'];
+      return [`may have got worse on ${its} new kernel`, 'none'];
     case 'repository':
-      return ['has a broken package repository', 'none'];
+      return [`${has} a broken package repository`, 'none'];
     case 'overdue':
-      return ['is overdue for security fixes', 'none'];
+      return [`${is} overdue for security fixes`, 'none'];
     case 'receiver':
-      return ['is not getting its messages', 'none'];
+      return [`${is} not getting ${its} messages`, 'none'];
     case 'copy':
-      return ['has a snapshot or backup that was not deleted', 'none'];
+      return [`${has} a snapshot or backup that was not deleted`, 'none'];
   }
 }
 
-function describeFailedUpdate(problem: MachineProblem): string {
+function describeFailedUpdate(problem: MachineProblem, { was, lacks, works }: Grammar): string {
   const { isTakenBack, missingFix } = problem.facts ?? {};
-  const lack = missingFix?.isCertain === true ? ', but lacks security fixes' : '';
-  if (isTakenBack === true) return `was rolled back on request${lack}`;
-  return worksAfterRollback(problem) ? `was rolled back and works${lack}` : 'could not be updated';
+  const lack = missingFix?.isCertain === true ? `, but ${lacks} security fixes` : '';
+  if (isTakenBack === true) return `${was} rolled back on request${lack}`;
+  return worksAfterRollback(problem) ? `${was} rolled back and ${works}${lack}` : 'could not be updated';
 }
 
-function judgeDamage(problem: MachineProblem): readonly [string, Urgency] {
+function judgeDamage(problem: MachineProblem, { is, has, needs, its }: Grammar): readonly [string, Urgency] {
   const { facts = {}, isUnconfirmed, isOnlyHalfInstalled } = problem;
-  if (facts.state === 'stopped') return ['is down', 'down'];
+  if (facts.state === 'stopped') return [`${is} down`, 'down'];
   if (facts.state === 'autostart-off') return ['will not start at boot', 'waits'];
-  if (isOnlyHalfInstalled === true) return ['has half-installed packages', 'waits'];
-  if (isDown(problem)) return [facts.rollback === undefined ? 'is down after its update' : 'is still down after its rollback', 'down'];
-  if (facts.code === 'host.silent') return ['stopped answering during its update', 'down'];
-  return [isUnconfirmed === true ? 'may need repair after its update' : 'needs repair', 'waits'];
+  if (isOnlyHalfInstalled === true) return [`${has} half-installed packages`, 'waits'];
+  if (isDown(problem))
+    return [facts.rollback === undefined ? `${is} down after ${its} update` : `${is} still down after ${its} rollback`, 'down'];
+  if (facts.code === 'host.silent') return [`stopped answering during ${its} update`, 'down'];
+  return [isUnconfirmed === true ? `may need repair after ${its} update` : `${needs} repair`, 'waits'];
 }
 
 /** A node that fails its verification usually still runs its guests. */
@@ -114,25 +133,24 @@ function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state, wasFoun
   );
 }
 
-export function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
-  return kind === 'failure' && facts?.rollback !== undefined && facts.isUnverified !== true;
-}
-
 /** A record of an earlier release has only the summary. */
 function describeCause(problem: MachineProblem): string {
-  const { summary, vmid, faultyPool, evidence: present, facts: { code, headline = summary, evidence } = {} } = problem;
+  const {
+    summary,
+    vmid,
+    faultyPool,
+    evidence: present,
+    facts: { code, headline = summary, evidence, symptoms, presentSymptom } = {},
+  } = problem;
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
   if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined)
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
   if (faultyPool !== undefined) return headline;
+  // The later symptoms of a verification mostly follow from the first. `proxroll updates VMID` lists them all.
+  const first = symptoms?.[0] ?? evidence;
   return problem.kind === 'failure'
-    ? `its update had broken it (${quoteFirstSymptom(evidence)})`
-    : `the last check found that ${quoteFirstSymptom(present ?? evidence)}`;
-}
-
-/** The later symptoms of a verification mostly follow from the first. `proxroll updates VMID` lists them all. */
-function quoteFirstSymptom(evidence: string): string {
-  return quote(evidence.split('; ')[0] ?? '');
+    ? `its update had broken it (${quote(first)})`
+    : `the last check found that ${quote(presentSymptom ?? present ?? first)}`;
 }
 
 function quote(evidence: string): string {
@@ -167,8 +185,7 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
     const details = retrieval.length > 0 ? retrieval : [{ text: 'for the details, run', command: showAll }];
     if ((facts.rollback?.updateCount ?? 0) < 2)
       return facts.missingFix === undefined ? [{ text: describeLeftOutUpdate(facts) }, ...details] : retrieval;
-    const text =
-      'it needs nothing from you. Later runs search for the bad package, which may take more rollbacks. To see the suspects, and name it if you know it, run';
+    const text = `${needsNothing(problem) ? 'it needs nothing from you. Later' : 'later'} runs search for the bad package, which may take more rollbacks. To see the suspects, and name it if you know it, run`;
     return [{ text, command: `proxroll reject --machine ${vmid}` }, ...retrieval];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];

@@ -5,7 +5,7 @@ import { pluralize, formatDuration, formatList, formatShortList } from '../../mo
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { describePauseWaitCondition, type PauseCode } from '../../model/run/pause.ts';
-import { listRemainingMachineWork, ranOnlyUpdateCommand } from '../../model/run/event.ts';
+import { listRemainingCauses, listRemainingMachineWork, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, getStepKindWithoutStage, hasStepRole, type StepName } from '../../model/plan/step.ts';
@@ -39,6 +39,8 @@ import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.t
 import { judgeTurn } from '../../engine/outcome/turn-result.ts';
 import { formatGuestRollbackTarget } from '../../model/run/guest-rollback.ts';
 import { describeChecking } from '../../model/run/single-server.ts';
+import { formatCauseWithoutAdvice } from '../../model/run/cause.ts';
+import { toSentence } from '../../model/text/sentences.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
@@ -84,7 +86,7 @@ export function getShownMachineResult(row: MachineStatusRow, state: RunState): M
 export const repairedGuestLabel = 'rolled back';
 
 /** Returns true if the run has rolled back a guest whose update failed, and the guest works again. */
-export function isRepairedGuest({ node, outcome }: MachineStatusRow, state: RunState): boolean {
+export function isRepairedGuest({ node, outcome }: Pick<MachineStatusRow, 'node' | 'outcome'>, state: RunState): boolean {
   return outcome === 'failed' && state.guestRollback === undefined && judgeTurn(node, state) === 'rolled-back';
 }
 
@@ -100,6 +102,15 @@ export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, s
   if (wasReturnedToService(done, state)) return { label, what: 'back in service', remaining };
   if (outcome === 'failed') return { label, what: describeChangesOfFailedTurn(done, state), remaining };
   return { label, what: wasTurnSkipped(done, state) ? '' : describeAppliedChanges(done, state), remaining };
+}
+
+/** Gives only the first cause of a turn's remaining work, and no advice. The machine's problem, or the run's result, has the rest. */
+export function formatBriefTurnResult(done: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): string {
+  const { label, what } = getFinalMachineResult(done, state);
+  if (isRepairedGuest({ node: done.node, outcome: getTurnOutcome(done, state) }, state)) return repairedGuestLabel;
+  const [cause] = listRemainingCauses(done);
+  const result = what === '' ? label : `${label}, ${what}`;
+  return cause === undefined ? result : `${result}. ${toSentence(formatCauseWithoutAdvice(cause))}`;
 }
 
 /** Formats a result such as `done, 12 packages, rebooted, 6 min 30 s` or `skipped: on hold until Monday`. */
@@ -396,6 +407,12 @@ const stepLabels: Readonly<Record<string, string>> = {
   open: 'bring online',
   'update-app': 'update command',
   prove: 'verify',
+  vzdump: 'back up',
+  'drop-snapshot': 'release snapshot',
+  'drop-backup': 'release backups',
+  'shut-down': 'shut down',
+  'save-state': 'save state',
+  'roll-back': 'roll back',
   tidy: 'clean up',
   calm: 'wait for the network',
 } satisfies Partial<Record<StepName, string>>;

@@ -14,11 +14,9 @@ import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { capitalizeSentence, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatVerdict, judgeInventory, type SiteVerdict } from '../updates/verdict.ts';
-import { buildMachineStatusRows } from './machine-rows.ts';
 import { formatPastTime } from './past-times.ts';
 import { formatProblemList } from './problem-list.ts';
 import { getShortName } from './problem-text.ts';
-import { describeCompletedWork, describeProblems, formatRunOutcome, listRepairedGuests } from './results.ts';
 import { formatRunStatus, getRunStatusColour } from './status.ts';
 import { formatTemporaryChanges } from './temporary-changes.ts';
 
@@ -28,6 +26,8 @@ export interface SiteStatus {
   readonly timer: TimerOutlook | undefined;
   /** The unfinished run, or else the last one. */
   readonly run: RunState | undefined;
+  /** What the result of the last run says of it as a whole. The open problems say how single machines are now. */
+  readonly runSummary: readonly string[];
   readonly earlierRuns: readonly RunState[];
   readonly isStarting: boolean;
   /** The node of a drain whose journal is lost. */
@@ -99,7 +99,7 @@ function listInventoryNotes({ inventory, problems, timer }: SiteStatus, { unchec
   ];
 }
 
-function formatLastRun({ run, problems }: SiteStatus, nowMs: number, width: number): readonly string[] {
+function formatLastRun({ run, runSummary, problems }: SiteStatus, nowMs: number, width: number): readonly string[] {
   if (run === undefined) return wrapText(noRunHint, width);
   const noted = new Set([
     ...run.nodesDone.flatMap((turn) => (listRemainingMachineWork(turn).length === 0 ? [] : turn.node)),
@@ -110,15 +110,12 @@ function formatLastRun({ run, problems }: SiteStatus, nowMs: number, width: numb
   // A schedule gives the advice for its own postponed run.
   const advice = run.schedule === undefined ? run.postponed?.advice : undefined;
   return [
-    ...wrapText(`The last run ended at ${formatPastTime(run.lastAtMs, nowMs)}: ${describeResult(run)}.`, width),
+    ...wrapText(
+      `The last run ended at ${formatPastTime(run.lastAtMs, nowMs)}.${runSummary.map((headline) => ` ${headline}.`).join('')}`,
+      width,
+    ),
     ...(advice === undefined ? [] : wrapWithIndent('  ', capitalizeSentence(advice), width)),
     ...(names.length === 0 ? [] : wrapText(rich`It left work or a warning for ${formatShortList(names)}: ${cmd`proxroll report`}`, width)),
     ...formatTemporaryChanges(run, width),
   ];
-}
-
-/** The open problems say how the other machines are now. */
-function describeResult(run: RunState): string {
-  if (run.phase !== 'finished' || describeProblems(run).length === 0) return formatRunOutcome(run, listRepairedGuests(run));
-  return ['incomplete', ...describeCompletedWork(buildMachineStatusRows(run), run)].join(', ');
 }

@@ -11,7 +11,7 @@ import {
 } from '../../model/inventory/machine-summary.ts';
 import { assessInventory, isProblemOfRow, type AssessedRow } from '../../model/inventory/status.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import { needsOwner, type MachineProblem } from '../../model/records/open-problems.ts';
+import { needsNothing, needsOwner, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { formatList, pluralize } from '../../model/text/format.ts';
 import { formatScheduledStart } from '../terminal/time-format.ts';
@@ -68,7 +68,8 @@ function findFault(facts: SiteFacts): Judgement | undefined {
   const { rows = [], problems = [], timer } = facts;
   // A certificate or a network device can have a problem, but has no row.
   const others = problems.filter(
-    (problem) => problem.kind !== 'receiver' && needsOwner(problem) && !rows.some(({ row }) => isProblemOfRow(problem, row)),
+    (problem) =>
+      problem.kind !== 'receiver' && needsOwner(problem) && !needsNothing(problem) && !rows.some(({ row }) => isProblemOfRow(problem, row)),
   );
   const count = rows.filter(({ summary }) => needsAttention(summary.level)).length + new Set(others.map(({ machine }) => machine)).size;
   const isBroken = selectRows(facts, 'broken').length > 0 || others.some(({ kind }) => kind === 'damage' || kind === 'worse');
@@ -97,6 +98,8 @@ function describeDismissals({ problems = [] }: SiteFacts): Judgement | undefined
 }
 
 function describeSoundSite(facts: SiteFacts): Judgement {
+  const rolledBack = facts.problems?.filter((problem) => needsOwner(problem) && needsNothing(problem)).length ?? 0;
+  if (rolledBack > 0) return ['routine', `${countMachines(facts, rolledBack, 'was', 'were')} rolled back, and none needs attention`];
   const waiting = selectRows(facts, 'routine').length;
   if (waiting > 0) {
     const updates = `${countMachines(facts, waiting, 'has', 'have')} updates`;

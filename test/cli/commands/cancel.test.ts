@@ -23,7 +23,7 @@ test('cancels a paused run through the service and reports who requested it', as
   service.caller = 'bob';
   const { exit, out } = await service.calls(['cancel']);
   assert.equal(exit, 0);
-  assert.match(out, /: cancelled, /);
+  assert.match(out, /^The run was cancelled\./m);
   assert.match(service.log, /run cancelled by bob: all temporary changes are undone/);
   assert.equal((await service.calls(['cancel'])).err, 'There is no unfinished run.\n');
 });

@@ -131,7 +131,7 @@ test('ignores the options of an earlier drain when the timer starts a run', asyn
 test('gives the advice for a changed host key after a reinstallation', async () => {
   const program = await createDrainedProgram();
   program.world.node('pve2').login = 'host-key';
-  await assertCommand(program, 'undrain pve2', 4, /pvecm updatecerts; then: proxroll undrain pve2/);
+  await assertCommand(program, 'undrain pve2', 4, /pvecm updatecerts then: proxroll undrain pve2/);
 });
 
 test('accepts only a difference that the last undrain has shown', async () => {

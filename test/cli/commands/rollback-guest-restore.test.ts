@@ -65,7 +65,7 @@ test('repairs a container with a bind mount by the command in its message, and l
   assert.doesNotMatch(plan, /that backup lacks/);
   assert.deepEqual(observe(), before);
   guest.set('memory', '64');
-  assert.match(await call(`${command} --yes`, 0), /rolled back to its backup from 2026-03-02 03:00 UTC/);
+  assert.match(await call(`${command} --yes`, 0), /was rolled back to its state of .* back to its backup from 2026-03-02 03:00 UTC/);
   assert.deepEqual(observe(), {
     ...before,
     hasUpdate: false,
@@ -110,7 +110,7 @@ test("returns a verified guest to the owner's backup on which its turn has relie
   );
   guest.restoreFaults.push('is-killed');
   await call('rollback 110 --yes', 6);
-  assert.match(await call('rollback 110 --yes', 0), /rolled back to its backup from 2026-03-01 04:00 UTC/);
+  assert.match(await call('rollback 110 --yes', 0), /was rolled back to its state of .* back to its backup from 2026-03-01 04:00 UTC/);
   assert.equal(observe().hasUpdate, false);
 });
 

@@ -40,7 +40,7 @@ test('repairs a broken guest after a confirmation, ends its damage and reports t
   assert.match(await call('status --verbose'), /proxroll rollback 110 --snapshot proxroll-\S+ .*pct rollback 110/);
   assert.match(await call('rollback wiki', 0, 'n'), /its present state cannot be saved.*Nothing was started/);
   assert.equal(hasUpdate(), true);
-  assert.match(await call('rollback wiki', 0, 'y'), /ct 110 \(wiki\) rolled back to its snapshot from 2026-03-02 03:00 UTC/);
+  assert.match(await call('rollback wiki', 0, 'y'), /wiki was rolled back to its state of 03:00\./);
   assert.deepEqual([guest.up, hasUpdate(), guest.snapshots], [true, false, []]);
   const status = await call('status --verbose');
   assert.doesNotMatch(status, /needs repair/);
@@ -65,7 +65,7 @@ for (const [title, spec] of [
 
 test('takes a verified update back from its backup', async () => {
   const { call, hasUpdate } = await patchOvernight('backup: usb', {}, false);
-  assert.match(await call('rollback wiki --yes', 0), /rolled back to its backup from 2026-03-02 03:00 UTC/);
+  assert.match(await call('rollback wiki --yes', 0), /rolled back to its state of 03:00\..* back to its backup from 2026-03-02 03:00 UTC/);
   assert.equal(hasUpdate(), false);
 });
 
@@ -195,7 +195,7 @@ test('refuses if only an older update has a snapshot, and prints the command tha
   assert.deepEqual([command, hasUpdate(), guest.interruptions.length], [`rollback 110 --snapshot ${older}`, true, stops]);
   assert.match(
     await call(command ?? '', 0, 'y'),
-    /from before its last 2 runs.*libexpat1 from.*sudo from.*rolled back to its snapshot from 2026-03-02 03:00 UTC/,
+    /from before its last 2 runs.*libexpat1 from.*sudo from.*rolled back to its state of 03:00 on 2 Mar/,
   );
   assert.deepEqual([guest.up, hasUpdate(), guest.inside?.apt.installed.get('sudo') === securityFix.to], [true, false, false]);
 });

@@ -48,13 +48,13 @@ test('shows one plan and the progress of both runs, and names the next node with
     plan,
     /first, the unfinished run \S+ ends .*undone: ct 110 \(dns\) is away from pve2.* pins kernel 6.14.11-4-pve.*ct 110 \(dns\)/,
   );
-  assert.match(progress, /vm 102 \(db\): migrating from \S+ to pve2.* rolling pve3 back .*pve3 rolled back to kernel 6.14.11-4-pve/);
+  assert.match(progress, /vm 102 \(db\): migrating from \S+ to pve2.* rolling pve3 back .*pve3 was rolled back to kernel 6.14.11-4-pve/);
   assert.doesNotMatch(text, /run paused|plan revised/);
   assert.deepEqual([exit, node.runningKernel], [0, good]);
-  const result = progress.slice(progress.lastIndexOf(' warnings '));
+  const result = progress.slice(progress.lastIndexOf(' run finished '));
   const [, command = ''] =
-    /pve2: it will boot the rejected kernel 6.17.4-2-pve at its next reboot; next: proxroll (rollback \S+ \S+ \S+)/.exec(result) ?? [];
-  assert.doesNotMatch(result, /pve1:/);
+    /On pve2, it will boot the rejected kernel 6.17.4-2-pve at its next reboot\. Run: proxroll (rollback \S+ \S+ \S+)/.exec(result) ?? [];
+  assert.doesNotMatch(result, /pve1/);
   assert.equal((await call(command)).exit, 0);
   assert.equal(program.world.node('pve2').nextKernel, good);
 });

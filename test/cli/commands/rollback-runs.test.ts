@@ -47,7 +47,7 @@ test('returns to the previous kernel after a confirmation, and does not go back 
     program,
     'rollback pve2',
     0,
-    /rejects proxmox-kernel-6.17 6.17.4-2 for all machines.*pins kernel 6.14.11-4-pve.*pve2 rolled back to kernel 6.14.11-4-pve/,
+    /rejects proxmox-kernel-6.17 6.17.4-2 for all machines.*pins kernel 6.14.11-4-pve.*pve2 was rolled back to kernel 6.14.11-4-pve/,
     answer('y'),
   );
   assert.equal(program.world.node('pve2').runningKernel, good);
@@ -107,7 +107,7 @@ test('ends a paused run, and keeps the guests away until the node runs the previ
     program,
     'rollback pve2',
     0,
-    /first, the unfinished run \S+ ends.*pve2 rolled back to kernel 6.14.11-4-pve/,
+    /first, the unfinished run \S+ ends.*pve2 was rolled back to kernel 6.14.11-4-pve/,
     answer('y'),
   );
   assert.deepEqual(arrivals, [good]);
@@ -124,7 +124,7 @@ test('lifts its own pin for a later kernel, and keeps the last good kernel when 
   node.apt.unused = [good, bad].map((kernel) => `proxmox-kernel-${kernel}-signed`);
   publishPackages(node, [{ name: 'bash', to: '5.3-1' }]);
   program.config = '{ clean_up: kernels }';
-  await assertCommand(program, 'run --yes', 0, /1 node patched/);
+  await assertCommand(program, 'run --yes', 0, /pve2 was patched/);
   assert.deepEqual([...node.kernels].sort(), [good, fixed]);
 });
 
@@ -140,7 +140,7 @@ test('moves its pin to the updates of the old series, takes one of them back, an
   await assertCommand(program, 'run --yes', 0, /the update 6.14.11-5-pve is pinned instead/);
   assert.deepEqual([node.runningKernel, node.pinnedKernel], ['6.14.11-5-pve', '6.14.11-5-pve']);
   await assertCommand(program, 'rollback pve2 --yes', 0, /rejects proxmox-kernel-6.14 6.14.11-5 .*rolled back to kernel 6.14.11-4-pve/);
-  await assertCommand(program, 'run --yes', 0, /nothing was patched/);
+  await assertCommand(program, 'run --yes', 0, /Nothing was patched/);
   publishOldSeriesKernel(program, '6.14.11-6');
   await assertCommand(program, 'run --yes', 0, /the update 6.14.11-6-pve is pinned instead/);
   publishFixedKernel(program);
@@ -184,7 +184,7 @@ test('never lifts a pin that a person has set again on the same kernel', async (
 test('names the VMs that keep the bad QEMU, and says beforehand if the old version is gone', async () => {
   const program = await createProgram();
   const { apt } = program.world.node('pve2');
-  await assertCommand(program, 'run --yes', 0, /1 node patched/);
+  await assertCommand(program, 'run --yes', 0, /pve2 was patched/);
   await assertCommand(
     program,
     'rollback pve2 --yes --package openssh-server',

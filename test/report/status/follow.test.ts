@@ -64,7 +64,7 @@ for (const [from, to] of selectTestCases([
         await oneFrame(screen, 60, /^\d of 4 nodes, \d+ of \d+ steps done/m, /^node +step +elapsed +guests +/m);
         await screen.resize(to, 40);
         await writeFile(join(folder, 'go-on'), '');
-        await screen.shows(/left with 0/, /^run \S+ of prod: \d nodes patched in /m);
+        await screen.shows(/left with 0/, /^\d nodes were patched\./m);
         assert.doesNotMatch(
           await screen.everything(),
           /^(prod: running|pve\d: waiting for|node +step)/m,
@@ -105,7 +105,7 @@ test('the demo leaves its summary on the screen and removes the live view', { sk
     await screen.shows(/^That was a simulated cluster[^]*left with 0/m);
     assert.match(
       await screen.everything(),
-      /^run \S+ of prod: ct 124 \(shop\) .*4 nodes patched in [^]*rolled\s+back\s+to\s+its\s+snapshot/m,
+      /^shop was rolled back and works\.\n[^;]*were\s+set\s+aside[^;]*^4 nodes were patched\.\n[^;]*$/m,
     );
     assert.doesNotMatch(await screen.everything(), /^(prod: (running|finished)|pve\d: waiting for|node +step)/m);
   } finally {

@@ -48,10 +48,10 @@ test('80 columns: shows the step, elapsed time, migration progress and expected 
     'pve1  waiting             -       -         04:11',
     'temporary: pve2 maintenance, vm 101 (db) away from pve2',
     '',
+    '04:00:51  vm 101 (db): runs on pve3 after 30 s',
     '04:00:51  ct 200 (web): migrating from pve2 to pve1 (restart migration)',
     '04:01:00  ct 200 (web): runs on pve1 after 9 s',
     '04:01:20  pve2: installing updates (2 packages pending)',
-    '04:03:20  pve2, after its upgrade: reboot, rejoin, HA maintenance off, move gu…',
     '04:03:20  pve2: rebooting (kernel 6.14.8-pve is installed, 6.14.5-pve is runni…',
   ]);
 });
@@ -69,10 +69,10 @@ test('40 columns: shows the same facts', () => {
     'pve1 waiting       -      - 04:11',
     'temporary: pve2 maintenance, vm 101 (d…',
     '',
+    '04:00:51  vm 101 (db): runs on pve3 af…',
     '04:00:51  ct 200 (web): migrating from…',
     '04:01:00  ct 200 (web): runs on pve1 a…',
     '04:01:20  pve2: installing updates (2 …',
-    '04:03:20  pve2, after its upgrade: reb…',
     '04:03:20  pve2: rebooting (kernel 6.14…',
   ]);
 });
@@ -221,12 +221,14 @@ test('uses colour only when the terminal supports it', () => {
   assert.deepEqual(coloured.screen(), plain.screen());
 });
 
-test('prints one plain line per event without a terminal, and redundant step ends only with --debug', () => {
+test('prints one plain line per event without a terminal, and the bookkeeping only with --debug', () => {
   const [pipe, debug] = [new FakeTerminal({ isTerminal: false }), new FakeTerminal({ isTerminal: false })];
   play(createRunView(pipe, false), untilReboot);
   play(createRunView(debug, true), untilReboot);
   assert.equal(debug.written.split('\n').length, untilReboot.length + 1);
-  assert.equal(pipe.written.split('\n').length, debug.written.replaceAll(/.*: done\n/g, '').split('\n').length);
+  assert.equal(pipe.written.split('\n').length, 11);
+  assert.match(debug.written, /temporary: pve2 maintenance/);
+  assert.doesNotMatch(pipe.written, /temporary:|after its upgrade:/);
   assert.match(pipe.written, /\n04:01:20 {2}pve2: installing updates \(2 packages pending\)\n/);
   assert.match(debug.written, /\n04:01:20 {2}pve\/pve2\/upgrade: started \(2 packages pending\)\n/);
   assert.doesNotMatch(pipe.written, /pve\/pve2/);

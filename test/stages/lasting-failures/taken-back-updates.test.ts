@@ -50,7 +50,7 @@ test('names every suspect where it asks for the bad package', async () => {
 
 test('names no suspect of a large set, but the command that lists all', async () => {
   const site = await patchOnce([fix, ...[1, 2, 3, 4, 5].map((index) => ({ ...app, name: `app${index}` }))], 'snapshot: true');
-  assert.match(await rollBack(site), /will not install these versions in it: 6 updates.*proxroll reject --machine 110/);
+  assert.match(await rollBack(site), /a requested rollback of 6 updates.*proxroll reject --machine 110/);
   assert.match(await site.print('status'), /rollback of 6 updates.*proxroll reject --machine 110/);
   assert.match(
     await site.print('reject', '--machine', '110'),

@@ -160,7 +160,7 @@ async function recordDoubtOnce(
 /** `check.blocked` does not blame the update, so it causes no rollback. */
 const failTurn: OnDifference = async (step, verdict, context) => {
   const code = verdict.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
-  const reason = describeRegression(step, verdict.evidence.join('; '));
+  const reason = { ...describeRegression(step, verdict.evidence.join('; ')), symptoms: verdict.evidence };
   const advice = adviseOnShares(step.node, verdict.lostShares, listSharesMissedAtStart(step.node, context.state()));
   if (advice !== undefined) {
     await rejectUpdateIfTakenBack(step, context);

@@ -2,11 +2,12 @@
 import { formatDuration, pluralize } from '../../../model/text/format.ts';
 import type { MachineStatusRow } from '../../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
-import { getShownMachineResult, formatMachineResult, formatStepName } from '../../../report/status/results.ts';
+import { formatBriefTurnResult, getShownMachineResult, formatMachineResult, formatStepName } from '../../../report/status/results.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
 import { isPausedForMaintenance } from '../../../engine/journal/drained-node.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 /** Longer sequences of machines with the same status are collapsed. */
 const maxUnfolded = 4;
@@ -48,9 +49,16 @@ function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
       ? `${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`
       : isLive
         ? getShownMachineResult(row, state).what
-        : formatMachineResult(getShownMachineResult(row, state), row.tookMs);
+        : formatEndedTurn(row, state);
   if (isPausedForMaintenance(state)) return markup`<li class="working"><b>${row.node}</b> drained${renderSteps(row, state)}</li>`;
   return markup`<li class="${row.status}"><b>${row.node}</b> ${renderAdvice(text)}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
+}
+
+function formatEndedTurn(row: MachineStatusRow, state: RunState): RichText {
+  const result = getShownMachineResult(row, state);
+  return row.done === undefined || result.remaining.length === 0
+    ? formatMachineResult(result, row.tookMs)
+    : formatBriefTurnResult(row.done, state);
 }
 
 function renderSteps({ steps, step: current }: MachineStatusRow, state: RunState): SafeHtml {
