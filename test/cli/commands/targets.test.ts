@@ -67,7 +67,8 @@ test('hands the targets to the service, which changes no other machine, and says
   );
   assert.deepEqual([...new Set(changed.map(({ host }) => host))], ['ct 201 (pihole)']);
   assert.match(program.log, /began on pve1 \(cluster prod, proxroll 0\.1\.0, only 201\)/);
-  for (const view of [['status'], ['report', '--verbose']]) assert.match((await program.calls(view)).out, /1 guest patched \(only 201\)/);
+  assert.match((await program.calls(['status'])).out, /pihole was patched\. It covered only 201\./);
+  assert.match((await program.calls(['report', '--verbose'])).out, /1 guest patched \(only 201\)/);
   assert.match((await program.calls(['history'])).out, /; only 201$/m);
   assert.deepEqual((JSON.parse((await program.calls(['status', '--json'])).out) as { targets: unknown }).targets, {
     requested: ['201'],
