@@ -84,7 +84,7 @@ test('after a missed approval, the advised command approves the plan of the day 
   assert.equal(site.repositories.findOldestMissingFix(node), undefined);
 });
 
-test('the message about a guest that is down has no link to an exit code', async () => {
+test('the message about a guest that is down links to its how-to instead of an exit code', async () => {
   const database = {
     ...container('postgres', 'pve1'),
     inside: { services: ['postgresql.service'], losesServices: ['postgresql.service'] },
@@ -94,8 +94,8 @@ test('the message about a guest that is down has no link to an exit code', async
   await site.until(10);
   const alarm = site.messages.find(({ kind }) => kind === 'finished');
   assert.equal(alarm?.code, '6');
-  assert.deepEqual(
-    alarm.links?.map(({ label }) => label),
-    ['Shell on pve1'],
-  );
+  assert.deepEqual(alarm.links?.[0], {
+    label: 'What to do',
+    url: 'https://pve1.example.org:8006/pve-docs/proxroll.html#docs/how-to/guest-is-down',
+  });
 });

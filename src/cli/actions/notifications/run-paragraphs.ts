@@ -4,6 +4,8 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 import { listUnfinishedRuns } from '../../../engine/stored-runs/stored-runs.ts';
 import type { Paragraph } from '../../../model/notifications/paragraph.ts';
 import type { NotificationMessage } from '../../../model/notifications/message.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { findHowTo } from '../../../model/records/how-to.ts';
 import { describeEarlierPauses, describePausedRunWithFailures } from '../../output/pause-paragraphs.ts';
 import { describeResult } from '../../../notifications/plain/result.ts';
 import type { AlarmLog } from './alarm-log.ts';
@@ -24,7 +26,12 @@ export async function addResultParagraphs(
   const otherRuns = runtime === undefined ? [] : await describeOtherRuns(runtime, state);
   const result = describeResult(state, problems, otherRuns);
   const week = runtime && (await readWeekSummary(runtime, state, problems.length + otherRuns.length === 0));
-  return { ...message, plain: week === undefined ? result : [...result, { level: 'success', headline: week.replace(/\.$/, '') }] };
+  const howTo = findHowTo(problems.filter(({ run }) => run === state.run));
+  return {
+    ...message,
+    ...omitUndefined({ howTo }),
+    plain: week === undefined ? result : [...result, { level: 'success', headline: week.replace(/\.$/, '') }],
+  };
 }
 
 async function describeOtherRuns({ ports }: Runtime, state: RunState): Promise<readonly Paragraph[]> {
