@@ -34,6 +34,8 @@ export function renderCommandsPage(): string {
 
 \`--help\` and \`man proxroll\` describe each option and its value. Type the commands on proxroll's node, as root. Those for a guest or its disks, such as \`pct\` and \`lvcreate\`, belong on the guest's node.
 
+Every command takes a machine by its name, its VMID, or a form such as \`ct/103\`. If a node and a guest share a name, write \`node:NAME\` or the VMID.
+
 ## All commands
 
 ${commands.map((command) => renderEntry(command, details.get(command.path))).join('\n\n')}
