@@ -121,7 +121,7 @@ function toLateDamage(
       ? toAdviceSteps(formatDoubtAdvice(`${parseGuestTitle(title)?.vmid ?? title}`))
       : [
           { text: 'check the log on the machine', command: 'journalctl -b -e' },
-          { text: 'to see what was installed', command: `proxroll report ${run}` },
+          { text: 'to see what was installed', command: `proxroll report ${run} --verbose` },
         ];
   const turn = { run, title, copies, advice, sinceMs, verdict, isLate: true, ...omitUndefined({ removedByRun }) } as const;
   if (unusedUpdate === undefined) return { ...turn, cause: headline };

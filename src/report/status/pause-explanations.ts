@@ -88,7 +88,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'hook.failed': {
     means: 'One of your hooks failed, timed out, was still not ready after `retry_minutes`, or has a program that proxroll does not trust.',
-    fix: '`proxroll report` shows the last lines of its output, and `proxroll config check` checks its program. Fix the cause or remove the hook from the configuration, then resume the run, which runs the hook again.',
+    fix: '`proxroll report --verbose` shows the last lines of its output, and `proxroll config check` checks its program. Fix the cause or remove the hook from the configuration, then resume the run, which runs the hook again.',
   },
   'guard.failed': {
     means:
