@@ -18,6 +18,17 @@ export interface WantedSchedules {
   readonly nodes: boolean;
 }
 
+export interface NodeRhythm {
+  readonly isMonthly: boolean;
+  /** The nights install only security updates, and leave the others to the run of the nodes. */
+  readonly limitsNights: boolean;
+}
+
+export function chooseNodeRhythm({ cluster, config }: Pick<SiteFacts, 'cluster' | 'config'>): NodeRhythm {
+  const isMonthly = hasHaOnSharedStorage(cluster);
+  return { isMonthly, limitsNights: isMonthly && !isSetInConfigFile(config, ['upgrade']) };
+}
+
 export function suggestSchedules(
   { cluster, config, jobs }: SiteFacts,
   wanted: WantedSchedules,
@@ -34,9 +45,8 @@ export function suggestSchedules(
   const windowHours = Math.min(12, Math.max(4, cluster.nodes.length));
   const { hour, isClear } = chooseStartHour(jobs, 1 + windowHours, config.time_zone);
   const [night, opens, closes] = [hour, hour + 1, hour + 1 + windowHours].map((one) => `${`${one % 24}`.padStart(2, '0')}:00`);
-  const isFirm = hasHaOnSharedStorage(cluster);
-  // Only the run of the nodes installs the other updates.
-  const limits = isFirm && wanted.nodes && !isSetInConfigFile(config, ['upgrade']) ? ['upgrade: security'] : [];
+  const { isMonthly, limitsNights } = chooseNodeRhythm({ cluster, config });
+  const limits = limitsNights && wanted.nodes ? ['upgrade: security'] : [];
   // The stage `machines` would bring the owner's other machines along, and the update of a NAS can shut guests down.
   const joinsNightly = backupServers.length > 0 && wanted.guests && Object.keys(config.machines).length === 0;
   const ownRun = formatEntry('backup-servers', [
@@ -50,9 +60,9 @@ export function suggestSchedules(
   ];
   const nodeRun = [
     '# This run patches everything, and reboots the nodes that need it. To move it, change its window too.',
-    ...(isFirm ? ['# To approve its plan first, see docs/clusters.md.'] : []),
-    formatEntry(nodeScheduleName(isFirm ? 'monthly' : 'weekly'), [
-      `schedule: [${isFirm ? 'first sunday' : 'sun'} ${opens}]`,
+    ...(isMonthly ? ['# To approve its plan first, see docs/clusters.md.'] : []),
+    formatEntry(nodeScheduleName(isMonthly ? 'monthly' : 'weekly'), [
+      `schedule: [${isMonthly ? 'first sunday' : 'sun'} ${opens}]`,
       `windows: [sun ${opens}-${closes}]`,
     ]),
   ];

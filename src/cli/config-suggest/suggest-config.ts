@@ -172,7 +172,11 @@ export async function suggestGuestLines(
 
 function suggestKeptSnapshots(config: Config): Paragraph {
   if (isSetInConfigFile(config, ['keep_snapshot_days'])) return [];
-  return ['# For this long, "proxroll rollback GUEST" can take back an update that has passed its checks.', 'keep_snapshot_days: 3'];
+  return [
+    '# For this long, "proxroll rollback GUEST" can take back the last two updates of a guest',
+    '# whose disks are thin and on LVM-thin, ZFS, Ceph or Btrfs.',
+    'keep_snapshot_days: 3',
+  ];
 }
 
 function suggestRestarts(config: Config): Paragraph {

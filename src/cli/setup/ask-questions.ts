@@ -129,6 +129,7 @@ async function askYesOrNo(session: CliSession, explanation: readonly RichText[],
     const answer = (await prompt(session, `${question} [${choices}] `)).trim();
     if (/^(y|yes|n|no)$/i.test(answer)) return /^y/i.test(answer);
     if (answer === '' && preset !== undefined) return preset;
+    session.print('Please answer y or n.');
   }
 }
 

@@ -25,7 +25,7 @@ export async function setUp(session: CliSession, flags: SetupFlags): Promise<voi
   printParagraphs(session, notes);
   printGuestsAtRisk(session, guestsAtRisk);
   const isTestSent = answers.receivers === undefined || (await sendTestMessage(session));
-  session.print('');
+  session.print('\nChecking the nodes.');
   await checkRun(session);
   session.print('');
   await switchTimer(session, timer, answers);

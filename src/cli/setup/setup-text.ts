@@ -7,6 +7,7 @@ import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 import { isSelected } from '../config-suggest/guest-groups.ts';
 import type { Application } from '../config-suggest/recipe-detection.ts';
 import type { FoundApplication } from '../config-suggest/recipe-lines.ts';
+import { chooseNodeRhythm } from '../config-suggest/schedule-lines.ts';
 import { hasNodeSchedule } from '../config-suggest/setup-choices.ts';
 import type { SiteSurvey } from '../config-suggest/site-survey.ts';
 import type { GuestOffer } from '../config-suggest/suggest-config.ts';
@@ -47,10 +48,14 @@ export function explainGuests({ added, servers, config, isFirst }: GuestOffer, {
 }
 
 export function explainNodes(survey: SiteSurvey): readonly RichText[] {
+  const { isMonthly, limitsNights } = chooseNodeRhythm(survey.site);
+  const hasWindows = survey.site.config.windows.length > 0;
+  const when = hasWindows ? 'in your maintenance windows' : isMonthly ? 'on the first Sunday of each month' : 'every Sunday';
   return [
     listNodeNames(survey).length === 1
-      ? 'The server reboots if its updates need that. Its guests are shut down meanwhile, and start again afterwards.'
-      : 'The nodes are patched one at a time, and reboot if their updates need that. Guests move to another node, or are shut down meanwhile.',
+      ? `The server is patched ${when}, and reboots if its updates need that. Its guests are shut down meanwhile, and start again afterwards.`
+      : `The nodes are patched one at a time ${when}, and reboot if their updates need that. Guests move to another node, or are shut down meanwhile.`,
+    ...(limitsNights && !hasWindows ? ['Guests then get only their security updates at night, and the others in that run.'] : []),
     'If you answer no, you start that yourself, and get a monthly reminder while security fixes are waiting.',
   ];
 }

@@ -155,3 +155,12 @@ test('fails if the test message cannot be sent, but still turns the timer on', a
   assert.deepEqual([exit, site.timer.isOn], [2, true]);
   assert.match(text, /root \(mail\): failed: .*proxroll notify test/);
 });
+
+test('says when the nodes would be patched, and that the nights of an HA cluster then install only security updates', async () => {
+  const server = await (await SetupSite.create([web])).setUp(['y', '', 'n', '']);
+  assert.match(server.text, /The server is patched every Sunday, .* Please answer y or n\./);
+  const nodes = { pve1: {}, pve2: {}, pve3: {} };
+  const cluster = await SetupSite.create([container('erp', {}, { storage: 'shared', ha: {} })], '', { nodes, storages: {} });
+  assert.match((await cluster.setUp(['y', 'y', ''])).text, /on the first Sunday of each month, .* only their security updates at night/);
+  assert.match(cluster.listSettings().join('\n'), /upgrade: security.*\n.*first sunday/);
+});
