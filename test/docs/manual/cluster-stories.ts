@@ -29,6 +29,7 @@ export const clusterStories: readonly Story[] = [
     site,
     async play(owner) {
       await setUp(owner);
+      await owner.type('proxroll updates --refresh');
       await owner.follow(1);
       await owner.follow(3);
       await finishWithoutAlarm(owner);
