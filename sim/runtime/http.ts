@@ -13,7 +13,7 @@ export class SimHttp implements HttpClient {
   /** Every request in the order it was sent, whether or not it arrived. */
   readonly sent: { readonly atMs: number; readonly request: HttpRequest }[] = [];
   readonly #timers: SimTimers;
-  readonly #services: ReadonlyMap<string, SimHttpService>;
+  readonly #services: Map<string, SimHttpService>;
   readonly #faults = new Map<string, HttpFault[]>();
 
   /**
@@ -29,6 +29,10 @@ export class SimHttp implements HttpClient {
   ) {
     this.#timers = timers;
     this.#services = new Map(Object.entries(services));
+  }
+
+  addService(origin: string, service: SimHttpService): void {
+    this.#services.set(origin, service);
   }
 
   /** Queues faults for the next requests to an origin, one fault per request. */

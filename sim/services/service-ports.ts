@@ -12,6 +12,7 @@ export const portsByService: Readonly<Record<string, number>> = {
   'smbd.service': 445,
   'ssh.service': 22,
   'unbound.service': 53,
+  'web-application.service': 8000,
 };
 
 export function listServicePorts({ services }: { readonly services: readonly string[] }): readonly number[] {

@@ -336,6 +336,7 @@ export class SimulatedProgram {
         config,
         logins: buildSimulatedLogins(config, logins),
         sessions: new Map(),
+        ...omitUndefined({ renew: globals.renew }),
         version: '0.1.0',
         onBug: createUnexpectedErrorLogger(log),
         stages: this.#setting.stages ?? patchRunStages,

@@ -6,6 +6,7 @@ import type { WorldSpec } from '../../../sim/world/spec.ts';
 import type { World } from '../../../sim/world/world.ts';
 import type { CliEnvironment } from '../../../src/cli/interfaces.ts';
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
+import type { MailMessage, MailTransport } from '../../../src/ports/mail.ts';
 import type { ShellCommand } from '../../../src/ports/shell.ts';
 import type { RunTimer } from '../../../src/ports/timer.ts';
 import { noSecrets, SimulatedProgram } from '../../cli/simulated-program.ts';
@@ -19,9 +20,8 @@ import { applyDiff, isAbridgementOf, listShownCommands, type Example } from './e
 /** The owner begins on Monday, 30 March 2026. Sundays are days 10 and 17, and the first of them is the first of April's. */
 export const firstDay = 4;
 
-export interface ReceivedMail {
-  readonly subject: string;
-  readonly text: string;
+export interface ReceivedMail extends MailMessage {
+  readonly transport: MailTransport;
 }
 
 interface Expectation {
@@ -34,6 +34,8 @@ export class Owner {
   readonly repositories: Repositories;
   readonly mails: ReceivedMail[] = [];
   readonly messages: { readonly receiver: string; readonly message: NotificationMessage }[] = [];
+  /** The contents of the owner's secret files, by path. Any other file holds a dummy. */
+  readonly secrets = new Map<string, string>();
   readonly followed = new Set<number>();
   /** The texts with which examples would show what the program has printed, by their numbers. */
   readonly corrections = new Map<number, string>();
@@ -58,8 +60,11 @@ export class Owner {
       ownNode: 'pve1',
       config: '',
       services: { 'https://ntfy.sh': () => ({ status: 200, headers: {}, body: '{}' }) },
-      places: { ...noSecrets, read: () => Promise.resolve({ text: 'a-secret-from-a-file\n', mode: 0o600 }) },
-      mail: { send: (mail) => Promise.resolve(void owner.mails.push(mail)), probe: () => Promise.resolve() },
+      places: {
+        ...noSecrets,
+        read: (file) => Promise.resolve({ text: `${owner.secrets.get(file) ?? 'a-secret-from-a-file'}\n`, mode: 0o600 }),
+      },
+      mail: { send: (mail, transport) => Promise.resolve(void owner.mails.push({ ...mail, transport })), probe: () => Promise.resolve() },
     });
     process.env['TZ'] = timeZone;
     const owner: Owner = new Owner(program, examples);
@@ -108,6 +113,7 @@ export class Owner {
         screen.write(`${question}${answer}\n`);
         return Promise.resolve(answer);
       },
+      openLocalShell: () => Promise.resolve(createSimShell(this.world, { ownNode: 'pve1' })),
       openTimer: () => Promise.resolve(this.#openTimer()),
     };
     const command = this.#systemd.run(argv, false, person);

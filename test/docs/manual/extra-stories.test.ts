@@ -1,0 +1,4 @@
+import { extraStories } from './extra-stories.ts';
+import { testStories } from './test-stories.ts';
+
+testStories(extraStories);

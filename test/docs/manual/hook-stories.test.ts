@@ -1,0 +1,4 @@
+import { hookStories } from './hook-stories.ts';
+import { testStories } from './test-stories.ts';
+
+testStories(hookStories);

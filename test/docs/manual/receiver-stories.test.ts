@@ -1,0 +1,4 @@
+import { receiverStories } from './receiver-stories.ts';
+import { testStories } from './test-stories.ts';
+
+testStories(receiverStories);

@@ -1,0 +1,4 @@
+import { referenceStories } from './reference-stories.ts';
+import { testStories } from './test-stories.ts';
+
+testStories(referenceStories);
