@@ -26,7 +26,7 @@ export const coverageLabels: Readonly<Record<Coverage, string>> = {
 /** Each label can be followed by a duration, as in `pending for 3 days`. */
 export const exposureLabels: Readonly<Record<Exposure['kind'], string>> = {
   pending: 'pending',
-  held: 'on hold',
+  held: 'package held',
   'kept-back': 'kept back',
   withheld: 'withheld',
   'left-out': 'left out',
