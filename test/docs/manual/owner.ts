@@ -163,7 +163,7 @@ export class Owner {
       },
       setEnabled: async (isOn) => {
         timer.isOn = isOn;
-        this.#systemd.reloadSchedules();
+        if (isOn) this.#systemd.reloadSchedules();
       },
       isStartForMissedTime: () => Promise.resolve(false),
     };
