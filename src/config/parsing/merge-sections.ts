@@ -132,8 +132,8 @@ function isPatchedGuestEntry(path: readonly string[]): boolean {
   return path.length === 3 && path[0] === 'guests' && path[1] === 'patch';
 }
 
-function haveDifferentKeys([first, second]: readonly Node[]): boolean {
-  return isMap(first) && isMap(second) && !second.items.some(({ key }) => first.has(key));
+function addsKey([first, second]: readonly Node[]): boolean {
+  return isMap(first) && isMap(second) && second.items.some(({ key }) => !first.has(key));
 }
 
 /** A key has no value if all lines below it are commented out. */
@@ -151,7 +151,7 @@ function isSameValue(first: Node, second: Node): boolean {
 
 /**
  * Sections are merged, but two entries with the same name, such as two hooks, are not: the second is more likely a copy that was not
- * renamed. A guest's second entry is no such copy if it has only further settings. Neither is a list of UniFi devices, which
+ * renamed. A guest's second entry is no such copy if it has a further setting. Neither is a list of UniFi devices, which
  * `proxroll devices` prints below the name of an existing controller.
  */
 function mayMergeMappings(path: readonly string[], values: readonly Node[], dotted: DottedMappings): boolean {
@@ -162,7 +162,7 @@ function mayMergeMappings(path: readonly string[], values: readonly Node[], dott
     values.some((value) => dotted.has(value))
   )
     return true;
-  if (isPatchedGuestEntry(path)) return haveDifferentKeys(values);
+  if (isPatchedGuestEntry(path)) return addsKey(values);
   if (section !== 'machines') return false;
   if (path.length === 3) return key === 'devices';
   return path.length === 2 && values.some((value) => isMap(value) && value.items.length === 1 && value.has('devices'));

@@ -31,6 +31,11 @@ const merged: readonly (readonly [existing: string, appended: string, meaning: s
     'guests: { patch: { db: { snapshot: keep, reboot: never } } }',
   ],
   ['guests.patch: { db: { snapshot: keep } }', 'guests:\n  patch:\n    db: never', 'guests: { patch: { db: never } }'],
+  [
+    'guests.patch: { db: { snapshot: keep, backup: local } }',
+    'guests:\n  patch:\n    db: { reboot: never, snapshot: keep }',
+    'guests: { patch: { db: { snapshot: keep, backup: local, reboot: never } } }',
+  ],
   ['guests: { patch: none }', 'guests:\n  patch:\n    111: b', 'guests: { patch: { 111: b } }'],
   ['guests: { patch: all }', 'guests:\n  patch:\n    111: b', 'guests: { patch_all: true, patch: { 111: b } }'],
   ['guests: { patch_tags: [a] }', 'guests.patch_tags: [b]', 'guests: { patch_tags: [a, b] }'],
@@ -67,6 +72,10 @@ const conflicts: readonly (readonly [text: string, problem: string])[] = [
     'c:3:3: db is defined twice (lines 2 and 3): merge them, or rename one of them',
   ],
   ['guests.patch:\n  db: never\n  db: { reboot: never }', 'c:3:3: db is defined twice (lines 2 and 3): remove one of them'],
+  [
+    'guests.patch:\n  db: { snapshot: keep }\n  db: { snapshot: true, reboot: never }',
+    'c:3:9: snapshot is defined twice (lines 2 and 3): remove one of them',
+  ],
   ['guests.patch: all\nguests.patch: none', 'c:2:1: patch is defined twice (lines 1 and 2): remove one of them'],
   ['guests.patch: all\nguests.patch: []', 'c:2:1: patch is defined twice (lines 1 and 2): remove one of them'],
   ['windows: [sat 1-2]\nwindows: [sun 1-2]', 'c:2:1: windows is defined twice (lines 1 and 2): remove one of them'],
