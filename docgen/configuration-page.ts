@@ -60,7 +60,7 @@ export function renderConfigurationPage(): string {
     assert.ok(listed.includes(name), `add ${name} to a topic in docgen/configuration-page.ts`);
   return `# Configuration
 
-proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. \`proxroll setup\` writes the usual ones, and [household.yaml](../etc/household.yaml) shows the further sections.
+proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. \`proxroll setup\` writes the usual ones, and [household.yaml](../etc/household.yaml) shows other machines, certificates, exporters and receivers.
 
 \`proxroll config check\` reports errors with line numbers. If the file has one, no command starts. A schedule applies once you save the file, and the other settings when a run starts or resumes.
 
