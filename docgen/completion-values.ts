@@ -6,6 +6,7 @@ import { getProblemExplanationsByCode } from '../src/cli/commands/explain.ts';
 import { stageOptionValues } from '../src/cli/options/options.ts';
 import { neverDowngradedPatterns } from '../src/stages/pve/rollback/choose-packages.ts';
 import { listCliCommands, type CliCommandInfo } from './command-tree.ts';
+import { listTopLevelKeys } from '../src/config/key-reference.ts';
 
 /** Maps an option, or a command and its argument, to the lists in `_proxroll_list` that complete it. */
 const listsByParameter: Readonly<Record<string, string>> = {
@@ -167,7 +168,7 @@ _proxroll_list() {
       plans) _proxroll_file_names .json /var/lib/proxroll/plans/*-*.json | sed 's/.*-//' ;;
       now) echo now ;;
       stages) printf '%s\\n' ${stageOptionValues.join(' ')} ;;
-      codes) printf '%s\\n' ${[...getProblemExplanationsByCode().keys()].join(' ')} ;;
+      codes) printf '%s\\n' ${[...new Set([...getProblemExplanationsByCode().keys(), ...listTopLevelKeys()])].join(' ')} ;;
     esac
   done | LC_ALL=C grep -E "^([A-Za-z0-9_]|[^[:print:][:cntrl:]])([A-Za-z0-9_.:+/ ()&,'-]|[^[:print:][:cntrl:]])*\\$" | LC_ALL=C sort -u
 }`;

@@ -11,11 +11,12 @@
 
 # When runs start, each schedule under a name that you choose, such as
 # `nightly: {schedule: daily 03:00, targets: type:ct}`. `schedule` gives one time or a list, such as
-# `sun 04:00`, `weekends 03:00` or `first sunday 04:00`. `targets` or `stages` limit the run, as they do for
-# `proxroll run`. `upgrade`, `reboot`, `windows`, `timer` and `announce_runs` override the top-level keys. Here,
-# `reboot` also applies to guests and other machines. If a machine has its own `upgrade` or `reboot`, the value
-# that does less applies. `proxroll setup` writes the first schedules and turns the timer on. After that, a
-# change takes effect when the file is saved. `proxroll hold NAME` skips the next run of one.
+# `sun 04:00`, `weekends 03:00` or `first sunday 04:00`. `targets` and `stages` limit the run, as they do for
+# `proxroll run`. With both, it covers the targets that are in those stages. `upgrade`, `reboot`, `windows`,
+# `timer` and `announce_runs` override the top-level keys. Here, `reboot` also applies to guests and other
+# machines. If a machine has its own `upgrade` or `reboot`, the value that does less applies. `proxroll setup`
+# writes the first schedules and turns the timer on. After that, a change takes effect when the file is saved.
+# `proxroll hold NAME` skips the next run of one.
 # (mapping to settings of its own)
 #schedules: {}
 

@@ -62,8 +62,10 @@ export async function runCli(argv: readonly string[], environment: CliEnvironmen
 
 async function runCommand(argv: readonly string[], session: CliSession): Promise<{ readonly exit: ExitCode; readonly error?: JsonError }> {
   try {
-    if (argv.join(' ') === 'help all') buildCliProgram(session, allCommands).outputHelp();
-    else await buildCliProgram(session).parseAsync([...translateOldCommand(argv)], { from: 'user' });
+    const words = translateOldCommand(argv);
+    if (words.join(' ') === 'help all') buildCliProgram(session, allCommands).outputHelp();
+    else if (words[0] === 'help' && !words.some((word) => word.startsWith('-'))) printHelp(buildCliProgram(session), words.slice(1));
+    else await buildCliProgram(session).parseAsync([...words], { from: 'user' });
     return { exit: session.exit };
   } catch (error) {
     if (error instanceof CommanderError)
@@ -72,6 +74,19 @@ async function runCommand(argv: readonly string[], session: CliSession): Promise
     session.printNotice(session.inService ? text.replaceAll(/^(?=.)/gm, '<3>') : text);
     return { exit: explainError(error).exit, error: describeError(error) };
   }
+}
+
+/** Commander's own `help` takes only one word, and does not say when that is no command. */
+function printHelp(command: Command, [word, ...rest]: readonly string[]): void {
+  const subcommand = command.commands.find((one) => [one.name(), ...one.aliases()].includes(word ?? ''));
+  if (subcommand !== undefined) printHelp(subcommand, rest);
+  else if (word !== undefined && word !== 'help' && command.parent === null) refuseUnknownCommand(command, word);
+  else command.outputHelp();
+}
+
+function refuseUnknownCommand(program: Command, word: string): never {
+  const names = new Help().visibleCommands(program).map((command) => command.name());
+  return program.error(formatUnknownCommand(word, names));
 }
 
 export function buildCliProgram(session: CliSession, commandGroups = everydayCommands): Command {
@@ -135,10 +150,7 @@ export function buildCliProgram(session: CliSession, commandGroups = everydayCom
   ])
     add(program, session);
   addHelpHints(program, 'proxroll', session);
-  program.on('command:*', ([word = '']: readonly string[]) => {
-    const names = new Help().visibleCommands(program).map((command) => command.name());
-    program.error(formatUnknownCommand(word, names));
-  });
+  program.on('command:*', ([word = '']: readonly string[]) => refuseUnknownCommand(program, word));
   return program;
 }
 

@@ -50,7 +50,10 @@ export function formatConfigAsYaml(config: Config, which: 'changed' | 'all'): st
   });
   const others = all.length - shown.length;
   const rest = shown.length === 0 ? `# All ${others} settings have their defaults.` : `# The other ${others} settings have their defaults.`;
-  return [...lines, ...(others === 0 ? [] : [`${rest} To see them: proxroll config show --all`])].join('\n');
+  return [
+    ...lines,
+    others === 0 ? '# To see what a setting means: proxroll explain KEY' : `${rest} To see them: proxroll config show --all`,
+  ].join('\n');
 }
 
 export function formatInlineYaml(value: unknown): string {

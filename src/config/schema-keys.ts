@@ -16,11 +16,12 @@ export interface ConfigKeyInfo {
 }
 
 /** The subset of JSON Schema that the configuration schema uses. */
-interface JsonSchema {
+export interface JsonSchema {
   readonly type?: string;
   readonly description?: string;
   readonly enum?: readonly string[];
   readonly const?: string;
+  readonly default?: unknown;
   readonly minimum?: number;
   readonly maximum?: number;
   readonly properties?: Readonly<Record<string, JsonSchema>>;
@@ -33,7 +34,7 @@ interface JsonSchema {
 let cachedJsonSchema: JsonSchema | undefined;
 let cachedKeys: readonly ConfigKeyInfo[] | undefined;
 
-function getJsonSchema(): JsonSchema {
+export function getJsonSchema(): JsonSchema {
   cachedJsonSchema ??= z.toJSONSchema(configSchema, { io: 'input' }) as JsonSchema;
   return cachedJsonSchema;
 }
@@ -57,7 +58,7 @@ function listKeysBelow(path: readonly string[], schema: JsonSchema, defaults: Re
   });
 }
 
-function describeType(schema: JsonSchema): string {
+export function describeType(schema: JsonSchema): string {
   if (schema.enum !== undefined) return `one of ${schema.enum.join(', ')}`;
   if (schema.oneOf !== undefined || schema.anyOf !== undefined) return 'a value in one of several formats';
   const describe = typeDescribers[schema.type ?? ''];
@@ -108,7 +109,7 @@ function listSchemasAtPath(path: readonly string[], config: unknown): readonly J
 }
 
 /** Returns the union members that match the value's `kind`, or all members if it has none. */
-function listSchemaVariants(schema: JsonSchema, value: unknown): readonly JsonSchema[] {
+export function listSchemaVariants(schema: JsonSchema, value: unknown): readonly JsonSchema[] {
   const all = (schema.anyOf ?? schema.oneOf)?.flatMap((variant) => listSchemaVariants(variant, value)) ?? [schema];
   const kind = isYamlMapping(value) ? value['kind'] : undefined;
   const matching = all.filter(({ properties }) =>

@@ -74,7 +74,7 @@ test('records who set a hold, with or without a reason', async () => {
   await service.calls(['hold', 'pve2']);
   await service.calls(['hold', 'pve3', '--reason', 'new disk']);
   const { out } = await service.calls(['check']);
-  assert.match(out, /pve2[^]*reason: by alice/);
+  assert.match(out, /pve2[^]*set by alice/);
   assert.match(out, /pve3[^]*reason: new disk, by alice/);
 });
 

@@ -225,3 +225,11 @@ for (const [argv, message] of wrong)
     assert.match(err, message);
     assert.deepEqual({ out, exit, asked }, { out: '', exit: 2, asked: [] });
   });
+
+test('help takes a subcommand, and says when a word is no command', async () => {
+  assert.match((await runFakeCli(['help', 'config', 'show'])).out, /^Usage: proxroll config show /);
+  const { exit, err } = await runFakeCli(['help', 'settings']);
+  assert.equal(exit, 2);
+  assert.match(err, /^proxroll: unknown command 'settings'\n\(Did you mean config show\? For one setting: proxroll explain KEY\)/);
+  assert.match((await runFakeCli(['help', 'hooks'])).err, /Did you mean explain hooks\?/);
+});

@@ -18,7 +18,7 @@ function createCluster(): Promise<SimulatedProgram> {
 }
 
 const countHookCommands = ({ commands }: SimulatedProgram) =>
-  commands.filter(({ command }) => command.argv.includes('/bin/ping-it')).length;
+  commands.filter(({ command: { argv } }) => argv.includes('/bin/ping-it') && argv[0] !== 'namei').length;
 
 for (const command of ['check', 'plan', 'run --dry-run', 'rehearse'])
   test(`runs no hook for proxroll ${command}`, async () => {

@@ -48,7 +48,7 @@ const rejected: readonly [obligation: string, text: string, problems: readonly s
   [
     'a key like nothing we know',
     'guests:\n  colour: red\n',
-    ['/c.yaml:2:3: unknown key guests.colour: remove it, or look up the key in docs/configuration.md'],
+    ['/c.yaml:2:3: unknown key guests.colour: the keys here are policy, patch, canaries, clean_up. For details: proxroll explain guests'],
   ],
   [
     'machines without a way in, with two, of an unknown kind, and named twice',
@@ -261,7 +261,7 @@ machines:
     'several problems: all of them, in the order of the file',
     'foo: 1\nlimits:\n  root_used_percent: no\ndrain: sometimes\ndrain: auto\nhold_paths: [a, b]\n',
     [
-      '/c.yaml:1:1: unknown key foo: remove it, or look up the key with: man proxroll-config',
+      '/c.yaml:1:1: unknown key foo: remove it, or look up the key with: proxroll explain',
       '/c.yaml:3:22: limits.root_used_percent must be a number, in percent, not "no"',
       '/c.yaml:5:1: drain is defined twice (lines 4 and 5): remove one of them',
       '/c.yaml:6:14: hold_paths must be an absolute path, not "a"',

@@ -50,7 +50,6 @@ for (const [title, text, expected] of [
   ['a time without days', 'schedules:\n  nightly:\n    schedule: "03:00"', /^c:3:\d+: .*for every day write: daily 03:00/],
   ['an empty list of targets', `${nightly}    targets: []`, /^c:4:\d+: schedules\.nightly\.targets/],
   ['targets that are commented out', `${nightly}    targets:\n    #  - 110`, /^c:4:\d+: schedules\.nightly\.targets/],
-  ['targets with stages', `${nightly}    targets: 110\n    stages: nodes`, /^c:5:\d+: .*cannot be combined with targets/],
   ['a schedule that does nothing', `${nightly}    upgrade: none\n    reboot: never`, /^c:5:\d+: .*a run would do nothing/],
 ] as const)
   test(`reports ${title} with its line`, () => {

@@ -37,6 +37,7 @@ import { listGuestsAtRisk } from '../../engine/state-files/guests-at-risk.ts';
 import { checkMachineRestarts } from './check-restarts.ts';
 import { checkStartOrder } from './check-start-order.ts';
 import { listScheduleHoldFindings } from '../../engine/schedules/schedule-holds.ts';
+import { listHookProgramWarnings } from './hook-programs.ts';
 
 /** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
 export async function performDryRun(
@@ -87,6 +88,7 @@ export async function checkNodesAndRestarts(runtime: Runtime): Promise<PlanResul
       ...addRestartWarnings(checked.findings, risks),
       ...(await checkStartOrder(checked.cluster, runtime)),
       ...(await checkRollbackSaves(checked.cluster, runtime)),
+      ...(await listHookProgramWarnings(runtime, checked.cluster.ownNode)),
     ],
   };
 }
@@ -200,7 +202,11 @@ async function planWithWarnings(
   const plan = await buildFullPlan(runtime, cluster, nodes);
   return {
     cluster,
-    findings: [...addRestartWarnings(findings, listRestartRisks(plan)), ...(await listBackupWarnings(plan, cluster, runtime))],
+    findings: [
+      ...addRestartWarnings(findings, listRestartRisks(plan)),
+      ...(await listBackupWarnings(plan, cluster, runtime)),
+      ...(await listHookProgramWarnings(runtime, cluster.ownNode)),
+    ],
     plan,
   };
 }

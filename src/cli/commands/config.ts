@@ -236,9 +236,9 @@ async function checkReferences(session: CliSession, config: Config): Promise<Con
 }
 
 function listScheduleTargetProblems(config: Config, { nodes, selectable }: ClusterNames) {
-  const candidates = { config, nodes, guests: knownValue(selectable), stages: [] };
-  return Object.entries(config.schedules).flatMap(([name, { targets = [] }]) =>
+  return Object.entries(config.schedules).flatMap(([name, { targets = [], stages: selectedStages }]) =>
     targets.flatMap((target, index) => {
+      const candidates = { config, nodes, guests: knownValue(selectable), stages: [], selectedStages };
       const found = resolveTargets([target], candidates);
       if (!('headline' in found)) return [];
       const isStage = stageNames.some((stage) => stage === target);

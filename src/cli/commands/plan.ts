@@ -84,12 +84,17 @@ async function showPlan(
   const refreshOption = blockingRun === undefined ? { onRefresh } : {};
   const { findings: checkFindings, plan, timerLimits = [] } = await actions.plan({ nodes: node, ...refreshOption });
   const changelogs = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
-  // A closed maintenance window is only a warning here, because the plan can be approved now and executed later.
+  // A closed maintenance window is only a warning here, because the plan can be approved now and executed later. It does not
+  // matter to a plan without work.
   const closedWindow = listClosedWindowFindings(await session.config(), session.environment.clock.now()).map((finding) => ({
     ...finding,
     severity: 'warning' as const,
   }));
-  const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...closedWindow, ...checkFindings];
+  const findings = [
+    ...(blockingRun === undefined ? [] : [blockingRun.finding]),
+    ...(isEmptyPlan(plan) ? [] : closedWindow),
+    ...checkFindings,
+  ];
   const blocked = findings.some(isBlockingFinding);
   assertAcceptedIdsExist(scope.accept, findings);
   const digest = computePlanDigest(plan);

@@ -1,5 +1,6 @@
 /** Suggests the one command that was most likely meant by an unknown one. */
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
+import { listTopLevelKeys } from '../../config/key-reference.ts';
 
 /** Other tools use these words for what proxroll's commands do. A similar spelling would mislead here: `update` installs nothing here. */
 const guessedCommands: readonly (readonly [guesses: string, command: string, note?: string])[] = [
@@ -14,7 +15,7 @@ const guessedCommands: readonly (readonly [guesses: string, command: string, not
   ['simulate', 'rehearse'],
   ['doctor test verify', 'check'],
   ['validate', 'config check'],
-  ['settings', 'config show'],
+  ['settings configuration', 'config show', 'For one setting: proxroll explain KEY'],
   ['continue retry', 'resume'],
   ['abort', 'cancel'],
   ['watch progress info', 'status'],
@@ -30,7 +31,8 @@ const guessedCommands: readonly (readonly [guesses: string, command: string, not
  */
 export function formatUnknownCommand(word: string, commands: readonly string[]): string {
   const guess = guessedCommands.find(([guesses]) => guesses.split(' ').includes(word.toLowerCase()));
-  const [, command = findClosestMatch(word, commands), note] = guess ?? [];
+  const explainSetting = listTopLevelKeys().includes(word) ? `explain ${word}` : undefined;
+  const [, command = findClosestMatch(word, commands) ?? explainSetting, note] = guess ?? [];
   const suggestion = command === undefined ? '' : `\n(Did you mean ${command}?${note === undefined ? '' : ` ${note}`})`;
   return `error: unknown command '${word}'${suggestion}`;
 }

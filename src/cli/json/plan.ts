@@ -243,6 +243,7 @@ const plannedHook = object<Item<Plan['hooks']>>({
   beforeSha256: [optional(text), 'The SHA-256 of the real `before` command, if it has arguments.'],
   afterSha256: [optional(text), 'The same for `after`.'],
   subjects: [texts, 'The machines for which it runs.'],
+  node: [optional(text), 'The node on which its commands run.'],
 });
 
 const backupJob = object<BackupJob>({

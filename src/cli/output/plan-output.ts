@@ -35,7 +35,9 @@ export function formatPlanWithFindings(
 ): string {
   const relevant = findings.filter((finding) => finding.severity !== 'info');
   if (isEmptyPlan(plan) && relevant.length === 0) return formatPlan(plan, options);
-  return `${formatPlan(plan, options, earlier)}\n${formatFindings(relevant, options, formatPlanSummary(plan, earlier))}`;
+  // An empty plan has just said that it is empty.
+  const summary = isEmptyPlan(plan) ? 'nothing blocks a run' : formatPlanSummary(plan, earlier);
+  return `${formatPlan(plan, options, earlier)}\n${formatFindings(relevant, options, summary)}`;
 }
 
 /**

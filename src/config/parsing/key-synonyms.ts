@@ -6,6 +6,7 @@
 /** Maps a key to its synonyms. A synonym applies in every section or entry that has that key. */
 export const keySynonyms: Readonly<Record<string, string>> = {
   schedule: 'cron when at on_calendar start_time run_at time times day days interval frequency',
+  targets: 'only include guests vms containers nodes machines hosts vmids tag tags pool pools',
   windows: 'window maintenance_window maintenance_windows patch_window',
   time_zone: 'tz',
   nodes: 'node by_node per_node node_settings',

@@ -3,6 +3,7 @@ import { oldKeys } from '../old-spellings/keys.ts';
 import { listAllowedConfigKeys, listConfigKeys } from '../schema-keys.ts';
 import { findClosestMatch, normalizeSpelling } from './did-you-mean.ts';
 import { adviceForGuessedGuestKeys, adviceForGuessedKeys, keySynonyms } from './key-synonyms.ts';
+import { findExplainedKey } from '../key-reference.ts';
 
 export interface UnknownKeyDescription {
   readonly what: string;
@@ -20,7 +21,7 @@ export function describeUnknownKey(path: readonly string[], config: unknown): Un
   const advice = findAdviceForGuess(parent, key);
   if (advice !== undefined) return { what: `${what}: ${advice}` };
   const sibling = findSynonym(key, siblings) ?? findClosestMatch(key, [...siblings, ...listOldKeysBelow(parent)]);
-  if (sibling === undefined) return { what: `${what}: ${suggestOtherLocation(parent, key, siblings) ?? pointToManual(parent)}` };
+  if (sibling === undefined) return { what: `${what}: ${suggestOtherLocation(parent, key, siblings) ?? listValidKeys(parent, siblings)}` };
   const suggestion = [...parent, sibling];
   return { what: `${what}: did you mean ${suggestion.join('.')}?`, suggestion };
 }
@@ -59,8 +60,6 @@ function suggestOtherLocation(parent: readonly string[], key: string, siblings: 
     return `this is set below a selector: \`patch: { type:ct: { ${key}: … } }\``;
   if (parent[0] === 'nodes' && includesWord('exclude excluded skip ignore enabled disabled', key))
     return 'to leave a node out, write `patch: false`';
-  // Any other advice would lead to a key that applies to all nodes.
-  if (parent[0] === 'nodes') return `a node's own settings are ${siblings.join(', ')}`;
   if (includesWord('recipe recipes', key) && siblings.includes('update')) return 'write `update: recipe:NAME`';
   if (key === 'password' && siblings.includes('ssh')) return 'proxroll logs in with its ssh key, see: proxroll key';
   if (siblings.includes('smtp') && includesWord('host server port tls user password', key))
@@ -69,6 +68,8 @@ function suggestOtherLocation(parent: readonly string[], key: string, siblings: 
   const paths = listConfigKeys()
     .map(({ path }) => path)
     .sort((a, b) => a.length - b.length);
+  // Inside an entry, a key from elsewhere would apply to more than that entry.
+  if (parent.length > 0 && !paths.some((path) => path.join('.') === parent.join('.'))) return undefined;
   const dotted = paths.find((path) => path.length > 1 && path.join('.') === key);
   if (dotted !== undefined) return `write \`${dotted.join(': { ')}: …${' }'.repeat(dotted.length - 1)}\``;
   const names = paths.map((path) => path.at(-1) ?? '');
@@ -80,17 +81,9 @@ function suggestOtherLocation(parent: readonly string[], key: string, siblings: 
     : `the correct key is ${other.join('.')}`;
 }
 
-/** The man page does not list the keys inside these sections. */
-const manualPages: ReadonlyMap<string | undefined, string> = new Map([
-  ['guests', 'docs/configuration.md'],
-  ['machines', 'docs/configuration.md'],
-  ['certificates', 'docs/configuration.md'],
-  ['hooks', 'docs/hooks.md'],
-  ['receivers', 'docs/notifications.md'],
-  ['alertmanager', 'docs/configuration.md'],
-]);
-
-function pointToManual([section]: readonly string[]): string {
-  const page = manualPages.get(section);
-  return `remove it, or look up the key ${page === undefined ? 'with: man proxroll-config' : `in ${page}`}`;
+/** The top level has too many keys for one message. */
+function listValidKeys(parent: readonly string[], siblings: readonly string[]): string {
+  const section = findExplainedKey(parent);
+  if (section === undefined) return 'remove it, or look up the key with: proxroll explain';
+  return `${siblings.length === 0 ? 'remove it' : `the keys here are ${siblings.join(', ')}`}. For details: proxroll explain ${section}`;
 }

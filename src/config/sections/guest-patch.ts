@@ -17,7 +17,15 @@ const entrySchema = z.union(
   [
     z.string().min(1),
     z.boolean(),
-    z.strictObject({ name: z.string(nameRequirement).min(1).optional(), ssh: sshLoginSchema.optional(), ...machineSettingKeys }),
+    z.strictObject({
+      name: z
+        .string(nameRequirement)
+        .min(1)
+        .optional()
+        .describe('The name of the guest. An entry under a VMID needs it, because VMIDs get reused.'),
+      ssh: sshLoginSchema.optional().describe('`USER@ADDRESS` for a VM without a guest agent. Only an entry under a VMID can have it.'),
+      ...machineSettingKeys,
+    }),
   ],
   { error: ({ path }) => (isVmid(path?.at(-1)) ? vmidEntryRequirement : groupEntryRequirement) },
 );

@@ -27,12 +27,20 @@ function explainInvalidTarget(target: string | number, scope: HookScope): string
 
 const hookSchema = z
   .strictObject({
-    for: z.enum(hookScopes),
-    only: z.array(hookTargetSchema).min(1).optional(),
-    before: hookCommandSchema.optional(),
-    after: hookCommandSchema.optional(),
-    timeout_minutes: z.int().min(1).max(1440).default(15),
-    retry_minutes: z.int().min(0).max(1440).default(30),
+    for: z.enum(hookScopes).describe('Whether the commands run around the whole run, or around each node, guest or other machine.'),
+    only: z.array(hookTargetSchema).min(1).optional().describe('Limits the hook to some nodes, machines, or guests by their selectors.'),
+    before: hookCommandSchema
+      .optional()
+      .describe(
+        'The program that runs first, with its absolute path. It runs as root on the node that runs proxroll. Any exit code but 0 holds the work back.',
+      ),
+    after: hookCommandSchema
+      .optional()
+      .describe(
+        'The program that runs afterwards, with its absolute path. It runs as root on the node that runs proxroll. For a command inside a guest, use `update`.',
+      ),
+    timeout_minutes: z.int().min(1).max(1440).default(15).describe('How long one command may run, in minutes.'),
+    retry_minutes: z.int().min(0).max(1440).default(30).describe('For how long a command that exits with 75 is run again, in minutes.'),
   })
   .superRefine(({ for: scope, only, before, after }, context) => {
     if (before === undefined && after === undefined)

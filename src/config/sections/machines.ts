@@ -50,17 +50,46 @@ const backupSchema = z
   .union([z.literal(false), backupStorageSchema], { error: backupRequirement })
   .overwrite((value) => (parseBoolean(value) === false ? false : value));
 
+const checksDescription =
+  'What must answer after an update, such as `http://:3000/api/health`, `tcp://:445` or `dns:///example.org`. The requests come from the node that runs proxroll. A check that fails beforehand only warns.';
+
+const snapshotDescription =
+  'Whether a guest gets a snapshot before its update. Without this key it gets none. With `true`, a guest that its update breaks is rolled back, which discards up to 30 minutes of its data. `keep` leaves that decision to you. Both skip a guest that cannot have a snapshot and has no `backup`. `if-possible` is like `true`, but patches such a guest without protection. `keep_snapshot_days` says how long a snapshot stays.';
+
 /** Entries under `guests.patch` have these settings too. */
 export const machineSettingKeys = {
-  checks: checksSchema.optional(),
-  probes: z.boolean().optional(),
-  snapshot: snapshotSchema.optional(),
-  backup: backupSchema.optional(),
-  upgrade: z.enum(['full', 'security', 'command']).optional(),
-  reboot: z.enum(rebootModes).optional(),
-  unlock: z.enum(unlockModes).optional(),
-  update: updateCommandSchema.optional(),
-  hold_paths: holdPathsSchema.optional(),
+  checks: checksSchema.optional().describe(checksDescription),
+  probes: z
+    .boolean()
+    .optional()
+    .describe(
+      'Unless this is `false`, each web, mail and name server that proxroll recognises is asked one question before and after an update.',
+    ),
+  snapshot: snapshotSchema.optional().describe(snapshotDescription),
+  backup: backupSchema
+    .optional()
+    .describe(
+      'The storage to which a guest is backed up before its update if it gets no snapshot. A recent backup of your own there is used instead. No backup is restored unless you ask.',
+    ),
+  upgrade: z
+    .enum(['full', 'security', 'command'])
+    .optional()
+    .describe('What is installed on this machine. Without this key, the top-level `upgrade` applies. `command` runs only `update`.'),
+  reboot: z.enum(rebootModes).optional().describe('When this machine restarts. Without this key, it restarts when an update needs that.'),
+  unlock: z
+    .enum(unlockModes)
+    .optional()
+    .describe(
+      'Allows restarts after which something must be unlocked. `manual` says that you will do that, and `automatic` that your script does.',
+    ),
+  update: updateCommandSchema
+    .optional()
+    .describe(
+      'A shell command that updates the application, such as `pihole -up`, or `recipe:NAME`. It runs as root inside the machine in every run, before any restart. Exit code 0 means updated, and 75 means not now. `upgrade: security` does not limit it.',
+    ),
+  hold_paths: holdPathsSchema
+    .optional()
+    .describe('The files that put this machine on hold. Without this key, the top-level `hold_paths` applies.'),
 };
 
 const unifiControllerSchema = z
@@ -98,8 +127,8 @@ const linuxMachineSchema = z
     user: userNameSchema.optional(),
     wave: z.int().min(0).max(99).optional(),
     ...machineSettingKeys,
-    checks: checksSchema.default([]),
-    snapshot: snapshotSchema.default(false),
+    checks: checksSchema.default([]).describe(checksDescription),
+    snapshot: snapshotSchema.default(false).describe(snapshotDescription),
   })
   .superRefine((machine, context) => {
     const addIssue = (key: keyof typeof machine, what: string) => addSchemaIssue(context, key, what);

@@ -7,6 +7,8 @@ export const rebootModes = ['when-needed', 'always', 'never'] as const;
 export const unlockModes = ['manual', 'automatic'] as const;
 export const rebootMethods = ['normal', 'auto', 'soft', 'quick'] as const;
 
+export const manualNodeAdvice = 'To patch a node only by hand, give each schedule that covers it targets that leave it out';
+
 const hostNameSchema = z
   .string()
   .refine((text) => isIP(text) === 0 && /^[A-Za-z0-9][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)*$/.test(text), 'must be the short name of a node');
@@ -20,7 +22,10 @@ const nodeEntrySchema = z.strictObject({
   reboot_by: z.enum(rebootMethods).optional().describe('How this node reboots.'),
   unlock: z.enum(unlockModes).optional().describe('Allows reboots after which something must be unlocked, and says who does that.'),
   ssh_port: portSchema.optional().describe('The port on which sshd listens on this node.'),
-  patch: z.boolean().optional().describe('If false, the node is neither patched nor rebooted.'),
+  patch: z
+    .boolean()
+    .optional()
+    .describe(`If false, the node is neither patched nor rebooted, even by a run that names it. ${manualNodeAdvice}.`),
   receive_guests: z.boolean().optional().describe('If false, the node receives no guests from other nodes.'),
 });
 

@@ -44,8 +44,14 @@ export const httpUrlSchema = z
 const chatIdRequirement = "must be the number of a chat, such as -1001234567890, or the name of a public channel, such as '@mychannel'";
 
 const commonReceiverKeys = {
-  severity: z.enum(notificationSeverities).default('info'),
-  about: z.array(z.enum(notificationTopics)).default([]),
+  severity: z
+    .enum(notificationSeverities)
+    .default('info')
+    .describe('The lowest severity of the messages that this receiver gets. `warning` leaves out the news of runs that went well.'),
+  about: z
+    .array(z.enum(notificationTopics))
+    .default([])
+    .describe('The kinds of message that this receiver gets. It also gets the reminders and the end of each problem that it was told of.'),
 };
 export const caFileSchema = absolutePathSchema.optional();
 

@@ -37,7 +37,7 @@ export function listHooksOfSteps(
     const { before, after } = settings;
     const titles = new Set(all.filter((subject) => doesHookApply(settings, subject)).map(({ title }) => title));
     const subjects = [...titles].sort(compareNamesNaturally);
-    return subjects.length === 0 ? [] : [maskPlannedHook({ name, ...omitUndefined({ before, after }), subjects })];
+    return subjects.length === 0 ? [] : [maskPlannedHook({ name, ...omitUndefined({ before, after }), subjects, node: cluster.ownNode })];
   });
 }
 

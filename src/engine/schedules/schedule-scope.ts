@@ -38,7 +38,7 @@ export function resolveScheduleScope(
       includesMachine: (stage) => stages?.includes(formatStageName(stage)) ?? true,
     };
   const resolved = targets
-    .map((target) => resolveTargets([target], { config, nodes, guests: cluster.guests, stages: [] }))
+    .map((target) => resolveTargets([target], { config, nodes, guests: cluster.guests, stages: [], selectedStages: stages }))
     .flatMap((result) => ('headline' in result ? [] : [result]));
   return {
     nodes: resolved.flatMap((result) => result.nodes),

@@ -4,7 +4,6 @@ import { formatStageName } from '../../config/old-spellings/names.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';
 import { listTargetsOfStage, type RunTargets } from '../../model/plan/targets.ts';
-import { formatList } from '../../model/text/format.ts';
 import { excludeAllNodes, listStageNames, type NodePatchStage, type Runtime, withRebootsOfNamedNodes } from '../context/runtime.ts';
 import { resolveScheduleTargets, resolveTargets, type TargetProblem } from './resolve-targets.ts';
 import { formatConfigKeyWithLocation } from '../../config/source.ts';
@@ -36,6 +35,7 @@ export function applyTargets(
     namedGuests: cluster.namedGuests,
     usedTargets,
     stages: listStageNames(stages).map(formatStageName),
+    selectedStages: scope.stages?.map(formatStageName),
   });
   if ('headline' in targets)
     return schedule === undefined
@@ -43,10 +43,7 @@ export function applyTargets(
       : { ...targets, advice: rich`${targets.advice}; otherwise ${formatScheduleTargetsAdvice(config, schedule.name)}` };
   if (renew === true)
     return { headline: 'a run with targets renews no certificates', evidence: '', advice: 'use either targets or --renew, but not both' };
-  const all = [...targets.nodes.map((name) => ({ stage: stages.nodes.name, name })), ...targets.machines];
-  const outside = all.filter(({ stage }) => scope.stages?.includes(stage) === false).map(({ name }) => name);
-  if (outside.length === 0) return limitRuntimeToTargets(runtime, targets);
-  return { headline: `--stage leaves out ${formatList(outside)}`, evidence: '', advice: 'use either targets or --stage, but not both' };
+  return limitRuntimeToTargets(runtime, targets);
 }
 
 /** Drops the stages that have no target. Each remaining stage selects its machines by the targets in the run's scope. */

@@ -44,6 +44,8 @@ export interface TargetCandidates {
   readonly usedTargets?: readonly string[];
   /** The names of the stages, which users may mistake for targets. */
   readonly stages: readonly string[];
+  /** The stages to which the run is limited, as `--stage` names them. */
+  readonly selectedStages?: readonly string[] | undefined;
 }
 
 export type TargetProblem = NameProblem;
@@ -54,7 +56,8 @@ const noTargets: RunTargets = { requested: [], nodes: [], machines: [], unpatche
 export function resolveTargets(words: readonly string[], candidates: TargetCandidates): RunTargets | TargetProblem {
   const parts: RunTargets[] = [];
   for (const word of words) {
-    const part = resolveTarget(word.trim().normalize('NFC'), candidates);
+    const whole = resolveTarget(word.trim().normalize('NFC'), candidates);
+    const part = 'headline' in whole ? whole : limitToStages(whole, candidates.selectedStages);
     if ('headline' in part) return part;
     parts.push(part);
   }
@@ -94,6 +97,20 @@ export function isEmptyGroup(target: string, candidates: TargetCandidates): bool
   if (candidates.usedTargets?.some((word) => word === target || word === formatGuestSelector(selector)) === true) return false;
   const used = guests.flatMap(({ tags, pool }) => tags.concat(pool ?? []));
   return findClosestMatch(selector.kind === 'tag' ? selector.tag : selector.pool, used) === undefined;
+}
+
+/** Keeps the machines of one target that are in these stages. A target of which nothing is left contradicts them. */
+function limitToStages(target: RunTargets, stages: readonly string[] | undefined): RunTargets | TargetProblem {
+  if (stages === undefined) return target;
+  const nodes = stages.includes('nodes') ? target.nodes : [];
+  const machines = target.machines.filter(({ stage }) => stages.includes(stage));
+  if (nodes.length + machines.length > 0) return { ...target, nodes, machines };
+  const needed = target.machines[0]?.stage ?? 'nodes';
+  return {
+    headline: `the target ${target.requested.join(', ')} is not in the stage ${stages.join(' or ')}`,
+    evidence: '',
+    advice: `add the stage ${needed}, or remove that target`,
+  };
 }
 
 function sortWithoutDuplicates(names: readonly string[]): readonly string[] {

@@ -205,7 +205,9 @@ function listHookWidenings(hook: PlannedHook, admitted: Plan): readonly Differen
   const covered = isAdmitted('before') && isAdmitted('after') ? old?.subjects : undefined;
   const subjects = hook.subjects.filter((subject) => covered?.includes(subject) !== true);
   if (subjects.length === 0) return [];
-  const what = `runs ${describePlannedHook({ ...hook, subjects })}`;
+  // The node is no part of what is admitted, so it must not change the id with which the difference is accepted.
+  const { node: _node, ...admissible } = hook;
+  const what = `runs ${describePlannedHook({ ...admissible, subjects })}`;
   return [
     {
       kind: 'added-hook',

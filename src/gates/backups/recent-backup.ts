@@ -63,7 +63,7 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
       };
     if (unreadable !== undefined) return { kind: 'unknown', why: unreadable };
     if (hasFailed) return { kind: 'missing', why: 'the last one failed' };
-    return { kind: 'missing', why: Number.isFinite(ageMs) ? `${formatDuration(ageMs)} old` : 'none' };
+    return { kind: 'missing', why: Number.isFinite(ageMs) ? `the newest is ${formatDuration(ageMs)} old` : 'none was found' };
   };
 }
 

@@ -104,7 +104,8 @@ export function formatHoldSummary(text: string): string {
 }
 
 function formatPeriodSummary({ text }: HoldPeriod): string {
-  const lines = text.split('\n').map((line) => line.trim());
+  // A hold without a reason has only its author in that line.
+  const lines = text.split('\n').map((line) => line.trim().replace(/^reason: (by \S+)$/, 'set $1'));
   const words = lines.filter((line) => line !== '' && line !== 'reason:').join(', ');
   return parseHoldExpiry(text) === 'strange' ? `${words} (not a valid date, so the hold does not expire)` : words;
 }

@@ -75,6 +75,8 @@ export interface PlannedHook {
   readonly beforeSha256?: string;
   readonly afterSha256?: string;
   readonly subjects: readonly string[];
+  /** The node on which its commands run. Plans of earlier releases lack it. */
+  readonly node?: string;
 }
 
 /** `EX_TEMPFAIL` from sysexits.h, with which a command asks to be run again later. */
@@ -138,10 +140,10 @@ export function summarizeHookOutput({ output }: Pick<HookCompletion, 'output'>):
   return output.slice(-3).join(' / ');
 }
 
-/** Describes a planned hook in one line, such as `around pve1, pve2; before: /usr/local/sbin/drain`. */
-export function describePlannedHook({ before, after, beforeSha256, afterSha256, subjects }: PlannedHook): string {
+/** Describes a planned hook in one line, such as `on pve1, around pve1, pve2; before: /usr/local/sbin/drain`. */
+export function describePlannedHook({ before, after, beforeSha256, afterSha256, subjects, node }: PlannedHook): string {
   return [
-    `around ${subjects.join(', ')}`,
+    `${node === undefined ? '' : `on ${node}, `}around ${subjects.join(', ')}`,
     ...(before === undefined ? [] : [`before: ${describeArgv(before, beforeSha256)}`]),
     ...(after === undefined ? [] : [`after: ${describeArgv(after, afterSha256)}`]),
   ].join('; ');

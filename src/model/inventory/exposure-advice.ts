@@ -16,6 +16,7 @@ import { describeExposure } from './exposure-text.ts';
 import type { InventoryRow } from './inventory.ts';
 import { findFixSourceAdvice } from './status.ts';
 import { formatScheduleRelease } from '../holds-and-freezes/schedule-hold.ts';
+import type { Exposure } from './exposure.ts';
 
 type Explanation = readonly [summary: string, advice: RichText];
 
@@ -42,7 +43,6 @@ export function explainExposure(
   const target = posixQuote(`${row.vmid ?? row.name}`);
   const schedule = run?.schedule.name;
   const status = statuses.find(({ name }) => name === schedule);
-  const packages = ('packages' in exposure ? exposure.packages : []).map(posixQuote).join(' ');
   const details = rich`for the details: ${cmd`proxroll updates ${target}`}`;
   const adviseRun = (text: string, option = ''): RichText => adviseManualRun(text, cmd`proxroll run ${option}${target}`, pausedRuns);
   switch (cause) {
@@ -85,9 +85,7 @@ export function explainExposure(
     case 'out-of-support':
       return [what, 'upgrade it to a supported release'];
     case 'package-hold':
-      if (exposure.kind === 'held' && exposure.pinnedIn !== undefined)
-        return [what, rich`on ${row.name}, change or remove the pin in ${exposure.pinnedIn}`];
-      return [what, rich`to release the hold, run on ${row.name}: ${cmd`apt-mark unhold ${packages}`}`];
+      return [what, formatPackageHoldAdvice(exposure, row.name)];
     case 'kernel-pin':
       return [what, rich`to boot the newest kernel next time, run on ${row.name}: ${cmd`proxmox-boot-tool kernel unpin`}`];
     case 'setting':
@@ -100,7 +98,7 @@ export function explainExposure(
     case 'withheld':
       return exposure.kind === 'withheld'
         ? [what, withholdingTexts[exposure.cause].describeRemedy(schedule)]
-        : [what, rich`to see why, run on ${row.name}: ${cmd`apt-get --simulate install ${packages}`}`];
+        : [what, rich`to see why, run on ${row.name}: ${cmd`apt-get --simulate install ${quotePackages(exposure)}`}`];
     case 'timer-was-off':
       return [`${what}, because the timer was off when its run was due`, adviseRun('to patch it now')];
     case 'undone':
@@ -123,6 +121,16 @@ export function explainExposure(
       ];
     }
   }
+}
+
+export function formatPackageHoldAdvice(exposure: Exposure, machine: string): RichText {
+  if (exposure.kind === 'held' && exposure.pinnedIn !== undefined)
+    return rich`on ${machine}, change or remove the pin in ${exposure.pinnedIn}`;
+  return rich`to release the hold, run on ${machine}: ${cmd`apt-mark unhold ${quotePackages(exposure)}`}`;
+}
+
+function quotePackages(exposure: Exposure): string {
+  return ('packages' in exposure ? exposure.packages : []).map(posixQuote).join(' ');
 }
 
 /** A run without a schedule is refused while another run is paused, so the advice first ends that one. */

@@ -13,7 +13,7 @@ import {
   type DisruptedGuest,
   type GuestEvacuation,
   type MachinePlan,
-  type SkipReason,
+  type SkippedMachine,
   type Plan,
   type ReplacedRun,
   type MigrationPlanSummary,
@@ -52,7 +52,11 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
   const stats = buildStepDurationStats(earlierRuns);
   const { nodePlans, machines = [] } = plan;
   const skipped = plan.skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped));
-  const names = [...[...nodePlans, ...machines].map((nodePlan) => nodePlan.node), ...skipped.map(({ subject }) => subject)];
+  const names = [
+    ...[...nodePlans, ...machines].map((nodePlan) => nodePlan.node),
+    ...skipped.map(({ subject }) => subject),
+    ...(plan.hooks ?? []).map(({ name }) => name),
+  ];
   const nameWidth = Math.max(6, ...names.map(getDisplayWidth)) + 2;
   const upToDate = formatUpToDateMachines(plan);
   const stages = [...new Set(machines.map(({ stage }) => stage))];
@@ -95,7 +99,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
       ? []
       : [
           colourize('bold', 'hooks'),
-          ...plan.hooks.flatMap((hook) => wrapWithIndent(`  ${padToWidth(`${hook.name} `, nameWidth)}`, describePlannedHook(hook), width)),
+          ...plan.hooks.flatMap((hook) => wrapWithIndent(`  ${padToWidth(hook.name, nameWidth)}`, describePlannedHook(hook), width)),
         ]),
     ...(skipped.length === 0
       ? []
@@ -103,7 +107,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
           colourize('bold', 'not planned'),
           ...skipped.flatMap((machine) => [
             ...wrapWithIndent(`  ${padToWidth(machine.subject, nameWidth)}`, formatSkipReason(machine), width),
-            ...listSkipRemedies(machine).flatMap((remedy) => wrapWithIndent(`  ${' '.repeat(nameWidth)}next: `, remedy, width)),
+            ...listSkipRemedies(machine, plan).flatMap((remedy) => wrapWithIndent(`  ${' '.repeat(nameWidth)}next: `, remedy, width)),
           ]),
         ]),
     ...(upToDate === '' && !isEmptyPlan(plan)
@@ -137,10 +141,17 @@ function isRollback({ steps }: NodePlan): boolean {
   return steps.some(({ kind }) => kind === 'reject');
 }
 
-/** Returns what gets a skipped machine patched, unless the administrator has chosen the skip or its reason says so already. */
-export function listSkipRemedies({ causes = [], remedy = '', isExpected, hasSkippedUpdates }: SkipReason): readonly RichText[] {
+/**
+ * Returns what gets a skipped machine patched, unless its reason says so already. A skip that the administrator has chosen needs no
+ * remedy, unless the same administrator now asks for that node.
+ */
+export function listSkipRemedies(
+  { subject, causes = [], remedy = '', isExpected, hasSkippedUpdates }: SkippedMachine,
+  { targets }: Pick<Plan, 'targets'>,
+): readonly RichText[] {
   const isInReason = causes.some(({ advice }) => String(advice) === String(remedy));
-  return remedy === '' || isExpected === true || hasSkippedUpdates === true || isInReason ? [] : [remedy];
+  const isChosen = isExpected === true && targets?.nodes.includes(subject) !== true;
+  return remedy === '' || isChosen || hasSkippedUpdates === true || isInReason ? [] : [remedy];
 }
 
 /**

@@ -22,6 +22,7 @@ import { describeExposure } from '../../model/inventory/exposure-text.ts';
 import type { PatchOutlook } from '../../model/inventory/patch-outlook.ts';
 import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { formatEnrolmentLines } from '../plan/pending-updates.ts';
+import { formatPackageHoldAdvice } from '../../model/inventory/exposure-advice.ts';
 
 export interface PatchingFacts {
   readonly outlook?: PatchOutlook | undefined;
@@ -45,9 +46,10 @@ export function formatMachineUpdates(
   return [
     `${createColourizer(colour)('bold', row.title)}: ${listStatusLabels(assessed).join('; ')}`,
     ...listFacts(assessed, patching).flatMap(([label, text]) => (text === '' ? [] : wrapWithIndent(`  ${label.padEnd(15)}`, text, width))),
-    ...listExposures(row, nowMs).flatMap((exposure) =>
-      wrapWithIndent(`  ${'exposed'.padEnd(15)}`, `since ${formatDay(exposure.sinceMs)}: ${describeExposure(exposure)}`, width),
-    ),
+    ...listExposures(row, nowMs).flatMap((exposure) => [
+      ...wrapWithIndent(`  ${'exposed'.padEnd(15)}`, `since ${formatDay(exposure.sinceMs)}: ${describeExposure(exposure)}`, width),
+      ...(exposure.kind === 'held' ? wrapWithIndent(`  ${'fix'.padEnd(15)}`, formatPackageHoldAdvice(exposure, row.name), width) : []),
+    ]),
     ...(updates.length === 0 ? [] : ['', ...(counts === undefined ? ['Last known updates:'] : []), ...formatPackageTable(updates, width)]),
     ...formatTitledBlock('Updates that no run installs:', formatEntries(updates.flatMap(describeWithholding))),
     ...formatTitledBlock('CVEs named in the changelogs:', formatCvesOfPackages(updates, width)),

@@ -6,12 +6,14 @@ import { pauseCodes } from '../../../src/model/run/pause.ts';
 import { preflightChecks } from '../../../src/stages/pve/preflight-checks/preflight.ts';
 import { releaseCheckExplanations } from '../../../src/stages/pve/release-upgrade/explanations.ts';
 import { runFakeCli } from '../fake-environment.ts';
+import { formatShortKey, listKeyReferences } from '../../../src/config/key-reference.ts';
 
 test('explains every check, pause and exit code, each with a single meaning', async () => {
   // `approval` is not a preflight check, because the timer requires it before the checks run. `rollback` is the refusal of that command.
   const codes = [
     'approval',
     'exposure',
+    'hook-program',
     'rollback',
     'schedule',
     'skipped-work',
@@ -37,5 +39,31 @@ test('explain lists all codes when none is given', async () => {
 test('explain suggests the closest code', async () => {
   const { exit, err } = await runFakeCli(['explain', 'rootspace']);
   assert.equal(exit, Exit.usage);
-  assert.match(err, /there is no code rootspace\n +next: did you mean:\n +proxroll explain root-space\n/);
+  assert.match(err, /there is no setting or code rootspace\n +next: did you mean:\n +proxroll explain root-space\n/);
+});
+
+async function explain(word: string): Promise<string> {
+  const { exit, out } = await runFakeCli(['explain', word]);
+  assert.equal(exit, 0, word);
+  return out.replaceAll(/\s+/g, ' ');
+}
+
+for (const [word, expected] of [
+  ['keep_snapshot_days', /^The setting keep_snapshot_days How long a guest .* default: 0 values: whole number, 0 to 30 $/],
+  ['hooks', /^The setting hooks Your own commands.* keys: for, only, before, after, timeout_minutes, retry_minutes /],
+  ['guests.patch', /^The setting guests\.patch Guests to patch.* keys: name, ssh, checks,/],
+  ['snapshot', /^The setting guests\.patch\.NAME\.snapshot Whether a guest .* values: true, false, keep, if-possible /],
+  ['update', /^The setting guests\.patch\.NAME\.update and machines\.NAME\.update A shell command.* The setting deadlines\.update /],
+  ['schedules.nightly.stages', /^The setting schedules\.NAME\.stages .* values: a list of nodes, guests, machines,/],
+  ['receivers', / keys: \(discord\) kind, severity, about, url /],
+  ['schedule', /^The setting schedule .* The code schedule A scheduled start began no run/],
+] as const)
+  test(`explain describes the setting ${word}`, async () => assert.match(await explain(word), expected));
+
+test('explain prints every key and code without Markdown', async () => {
+  for (const word of [...listKeyReferences().map(({ path }) => formatShortKey(path)), ...getProblemExplanationsByCode().keys()])
+    assert.doesNotMatch(await explain(word), /`|\]\(|\*\*|undefined/, word);
+  const { out } = await runFakeCli(['explain']);
+  assert.doesNotMatch(out, /\]\(/);
+  assert.match(out, /^Settings: accept_quorum_loss, /m);
 });

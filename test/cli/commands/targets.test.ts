@@ -123,7 +123,7 @@ test('starts nothing for a target that cannot be used', async () => {
     [['run', 'shop', '--yes'], /does not select ct 203 \(shop\) for patching.*proxroll updates 203/],
     [['plan', 'pihole', 'pihloe'], /no node, guest or machine matches pihloe.*did you mean pihole\?/],
     [['check', 'tag:db'], /no guest matches the target tag:db/],
-    [['plan', 'pve2', 'pihole', '--stage', 'guests'], /--stage leaves out pve2/],
+    [['plan', 'pve2', 'pihole', '--stage', 'guests'], /the target pve2 is not in the stage guests.*add the stage nodes/],
     [['check', 'pve2', '--release', '9'], /takes no targets/],
     [['run', 'pihole'], /requires an interactive terminal.*proxroll run pihole --yes/],
   ];
@@ -187,4 +187,54 @@ test('keeps a scheduled run to what was approved if its targets have changed', a
   assert.equal(await program.runs(), 0);
   assert.match(program.log, /ct 203 \(shop\)[^;\n]*approv/);
   assert.deepEqual(listPending(program), [202, 203, 204, 'pve2', 'pve3']);
+});
+
+for (const argv of [
+  ['type:ct', '--stage', 'guests'],
+  ['--schedule', 'nightly'],
+])
+  test(`run ${argv.join(' ')} patches the targets that are in the stage`, async () => {
+    const program = await createCluster('schedules: { nightly: { schedule: [daily 03:00], stages: [guests], targets: [type:ct] } }\n');
+    assert.equal((await program.calls(['run', ...argv, '--yes'])).exit, 0);
+    assert.deepEqual(listPending(program), [203, 204, 'pve2', 'pve3']);
+  });
+
+test("a schedule's plan names a target that its stages leave out", async () => {
+  const program = await createCluster('schedules: { nightly: { schedule: [daily 03:00], stages: [guests], targets: [wiki, pve2] } }\n');
+  const { out } = await program.calls(['plan', '--schedule', 'nightly']);
+  assert.match(out, /^guests\n {2}ct 202 \(wiki\) [^]*^not planned\n {2}target pve2 +the target pve2 is not in the stage guests/m);
+});
+
+test('a plan for an excluded node says how to patch it by hand', async () => {
+  const program = await createCluster('nodes: { pve3: { patch: false } }\n');
+  const plan = async (...argv: readonly string[]) => (await program.calls(['plan', ...argv])).out.replaceAll(/\s+/g, ' ');
+  assert.match(await plan('pve3'), /excluded by patch: false next: remove nodes\.pve3\.patch.* To patch a node only by hand, /);
+  assert.doesNotMatch(await plan('--stage', 'nodes'), /by hand/);
+});
+
+test('a plan without work does not warn of a closed window', async () => {
+  const program = await createCluster('windows: [first monday 04:00-04:30]\n');
+  assert.match((await program.calls(['plan', 'wiki'])).out, /no maintenance window is open/);
+  assert.doesNotMatch((await program.calls(['plan', 'current'])).out, /no maintenance window is open/);
+});
+
+test('an empty plan with a warning says only once that nothing is planned', async () => {
+  const program = await createCluster('nodes: { pve3: { patch: false } }\nhooks: { a: { for: run, after: /usr/local/bin/missing } }\n');
+  assert.match((await program.calls(['plan', 'pve3'])).out, /^Nothing is planned\.$[^]*^Ready: nothing blocks a run, /m);
+});
+
+test('plan says where a hook runs, and warns with check that its program is missing', async () => {
+  const program = await createCluster('hooks: { a-hook-with-a-long-name: { for: guests, after: /usr/local/bin/missing } }\n');
+  assert.match(
+    (await program.calls(['plan', 'wiki'])).out,
+    /^ {2}ct 202 \(wiki\) {12}1 package[^]*^ {2}a-hook-with-a-long-name {2}on pve1, around ct 202 \(wiki\)/m,
+  );
+  for (const argv of [['plan', 'wiki'], ['check']]) {
+    const { exit, out } = await program.calls(argv);
+    assert.equal(exit, 0);
+    assert.match(
+      out.replaceAll(/\s+/g, ' '),
+      /warning the after command of hook a-hook-with-a-long-name cannot be run on pve1 \[hook-program\] seen: \/usr\/local\/bin\/missing cannot be found/,
+    );
+  }
 });

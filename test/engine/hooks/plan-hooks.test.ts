@@ -16,8 +16,8 @@ test('lists each hook with the guests that restart, but not those that migrate l
   const text = formatPlan(plan, { width: 200, colour: false });
   assert.deepEqual(text.slice(text.indexOf('hooks\n')).split('\n').slice(0, 3), [
     'hooks',
-    '  ping    around the run; after: /a',
-    '  drain   around ct 201 (moves), ct 205 (managed), vm 202 (stops), vm 203 (stays); before: /b … sha256:e3097394',
+    '  ping    on pve1, around the run; after: /a',
+    '  drain   on pve1, around ct 201 (moves), ct 205 (managed), vm 202 (stops), vm 203 (stays); before: /b … sha256:e3097394',
   ]);
 });
 

@@ -37,17 +37,21 @@ function testVerdicts(newest: string, rows: readonly (readonly [title: string, g
 
 testVerdicts('2d', [
   ['accepts a backup exactly as old as the limit', { listings: [holds(backup(48))] }, 'ok'],
-  ['refuses an older backup', { listings: [holds(backup(49))] }, 'missing: 2 d 1 h old'],
+  ['refuses an older backup', { listings: [holds(backup(49))] }, 'missing: the newest is 2 d 1 h old'],
   ['takes the newest of several storages', { listings: [holds(backup(3)), holds(backup(90))] }, 'ok'],
-  ['refuses a backup that only a log knows', { listings: [holds()], facts: logs(log(3, true)) }, 'missing: none'],
-  ['refuses a backup of another kind', { listings: [holds(backup(3, 'lxc'))] }, 'missing: none'],
-  ['refuses a backup of another VMID', { listings: [holds(backup(3, 'qemu', 102))] }, 'missing: none'],
-  ['refuses a backup older than the VM', { listings: [holds(backup(3))], vm: { configFacts: { createdAtMs: ago(2) } } }, 'missing: none'],
+  ['refuses a backup that only a log knows', { listings: [holds()], facts: logs(log(3, true)) }, 'missing: none was found'],
+  ['refuses a backup of another kind', { listings: [holds(backup(3, 'lxc'))] }, 'missing: none was found'],
+  ['refuses a backup of another VMID', { listings: [holds(backup(3, 'qemu', 102))] }, 'missing: none was found'],
+  [
+    'refuses a backup older than the VM',
+    { listings: [holds(backup(3))], vm: { configFacts: { createdAtMs: ago(2) } } },
+    'missing: none was found',
+  ],
   ['accepts a backup as old as the VM', { listings: [holds(backup(3))], vm: { configFacts: { createdAtMs: ago(3) } } }, 'ok'],
   [
     'refuses a backup from before the VMID was last reused',
     { listings: [holds(backup(3))], facts: { vmidChanges: [9, 2].map((hours) => ({ vmid: 101, atMs: ago(hours) })) } },
-    'missing: none',
+    'missing: none was found',
   ],
   [
     'accepts a backup from after the VMID was reused',
@@ -77,15 +81,19 @@ testVerdicts('2d', [
   ],
   ['needs no backup of a stopped guest', { listings: [], vm: { status: knownValue({ kind: 'stopped' }) } }, 'ok'],
   ['needs no backup of a template', { listings: [], vm: { template: true } }, 'ok'],
-  ['needs a backup of a guest in an unknown state', { listings: [], vm: { status: unknownValue('no metrics') } }, 'missing: none'],
+  [
+    'needs a backup of a guest in an unknown state',
+    { listings: [], vm: { status: unknownValue('no metrics') } },
+    'missing: none was found',
+  ],
 ]);
 
 testVerdicts('any', [
   ['accepts a log of 8 days', { facts: logs(log(192, true)) }, 'ok'],
-  ['refuses an older log', { facts: logs(log(193, true)) }, 'missing: 8 d 1 h old'],
+  ['refuses an older log', { facts: logs(log(193, true)) }, 'missing: the newest is 8 d 1 h old'],
   ['ignores an old log of another kind', { facts: logs(log(3, true), log(9000, true, 'lxc')) }, 'ok'],
   ['does not let another kind hide a failure', { facts: logs(log(3, false), log(2, true, 'lxc')) }, 'missing: the last one failed'],
-  ['ignores the storages', { listings: [offline, holds(backup(3))] }, 'missing: none'],
+  ['ignores the storages', { listings: [offline, holds(backup(3))] }, 'missing: none was found'],
   ['is unknown when logs are unreadable', { facts: { backups: unknownValue('I/O error') } }, 'unknown: I/O error'],
   ['is unknown when a node does not answer', { others: [silent] }, 'unknown: pve3 does not answer'],
   ['ignores such a node when another has the log', { others: [silent], facts: logs(log(3, true)) }, 'ok'],

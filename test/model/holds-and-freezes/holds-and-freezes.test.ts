@@ -31,6 +31,8 @@ test('parses common expiry formats, and treats an invalid expiry as no expiry', 
 test('summarizes a hold in one line', () => {
   assert.equal(formatHoldSummary('until: 2027-02-01\r\n\r\nreason: new disk\n'), 'until: 2027-02-01, reason: new disk');
   assert.equal(formatHoldSummary(' \n'), '');
+  assert.equal(formatHoldSummary('reason: by root\n'), 'set by root');
+  assert.equal(formatHoldSummary('reason: by request, by root\n'), 'reason: by request, by root');
   assert.equal(formatHoldSummary('new disk\nuntil: saturday'), 'new disk, until: saturday (not a valid date, so the hold does not expire)');
 });
 

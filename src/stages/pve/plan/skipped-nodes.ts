@@ -6,6 +6,7 @@ import { isNodeExcluded, locateNodeSetting } from '../../../config/node-settings
 import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { manualNodeAdvice } from '../../../config/sections/nodes.ts';
 
 /** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
 export function findNodeSkipReason(node: NodeFacts, config: RunConfig, only: readonly string[]): SkipReason | undefined {
@@ -14,7 +15,11 @@ export function findNodeSkipReason(node: NodeFacts, config: RunConfig, only: rea
   const limit = findNodeLimit(config, node.name);
   if (limit !== undefined && limit.skips !== 'reboot') return { why: describeObstacle(limit), remedy: limit.advice };
   if (isNodeExcluded(config, node.name))
-    return { why: 'excluded by patch: false', remedy: `remove ${locateNodeSetting(config, node.name, 'patch')}`, isExpected: true };
+    return {
+      why: 'excluded by patch: false',
+      remedy: `remove ${locateNodeSetting(config, node.name, 'patch')}. ${manualNodeAdvice}`,
+      isExpected: true,
+    };
   if (only.length > 0 && !only.includes(node.name))
     return { why: 'not selected with --node', remedy: `add --node ${node.name}`, isExpected: true };
   if (!node.host.answered) {

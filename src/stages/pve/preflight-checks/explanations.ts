@@ -6,10 +6,10 @@ import { cmd, rich } from '../../../model/text/rich-text.ts';
 /**
  * Maps each check name to its explanation. `approval` is included although it is not a preflight check: the plan's approval is verified
  * before the checks, and only for runs that the timer starts. So are `rollback`, the refusal of that command, `schedule`,
- * `skipped-work` and `exposure`.
+ * `skipped-work`, `exposure` and `hook-program`.
  */
 export const pveCheckExplanations: Readonly<
-  Record<CheckName | 'approval' | 'schedule' | 'rollback' | 'skipped-work' | 'exposure', ProblemCodeExplanation>
+  Record<CheckName | 'approval' | 'schedule' | 'rollback' | 'skipped-work' | 'exposure' | 'hook-program', ProblemCodeExplanation>
 > = {
   approval: {
     means:
@@ -37,6 +37,11 @@ export const pveCheckExplanations: Readonly<
     means:
       'A scheduled start began no run: it could not wait any longer for another run, the node was off, the service failed or was never started, or no schedule was due when the timer fired.',
     fix: rich`Wait for the next attempt, which \`proxroll status\` shows, or use ${cmd`proxroll run --schedule NAME`}. If no schedule was due, \`proxroll config check\` compares the timer with the configuration.`,
+  },
+  'hook-program': {
+    means:
+      "A hook's program is missing on the node that runs proxroll, is not executable, or can be changed by users other than root. The hook would fail.",
+    fix: 'Follow the advice in the message. A hook runs on that node, also if it is for a guest. To run a command inside a guest, use its `update` setting.',
   },
   exposure: {
     means: 'A machine lacks a security fix that no scheduled run has put to use, or cannot be checked for fixes.',

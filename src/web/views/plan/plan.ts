@@ -141,7 +141,7 @@ export function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeH
       'Skipped',
       skippedMachines.map((skipped) => ({
         node: skipped.subject,
-        facts: [formatSkipReason(skipped), ...listSkipRemedies(skipped).map((remedy) => rich`next: ${remedy}`)],
+        facts: [formatSkipReason(skipped), ...listSkipRemedies(skipped, plan).map((remedy) => rich`next: ${remedy}`)],
       })),
     )}
     ${migrations.length === 0 ? emptyHtml : markup`<h2>Migrations</h2>${migrations}`}`;

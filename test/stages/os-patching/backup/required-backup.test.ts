@@ -19,7 +19,7 @@ const vm = (vmid: number): MachineToPatch => ({ ...host, title: `vm ${vmid}`, gu
 const backedUpByRun = { ...vm(103), settings: { ...defaultMachineSettings, backup: 'nas' } };
 const off = { subject: 'printer', why: 'it is off' };
 const selection = { machines: [host, vm(101), vm(102), backedUpByRun, vm(104)], skippedMachines: [off] };
-const noBackup = 'the guest has no backup from the last 2 d: none';
+const noBackup = 'the guest has no backup from the last 2 d: none was found';
 
 test('skips the guests that have no recent backup and cannot get one', () => {
   const { machines, skippedMachines } = skipGuestsWithoutBackup(selection, required, cluster);

@@ -51,7 +51,11 @@ test('explains that a guest stays because of its policy', () => {
 test('explains why a node is excluded, and suggests nothing for a node that is up to date', () => {
   const some = clusterState({ nodes: [node('pve1', { facts: { pending: knownValue(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
   assert.deepEqual(asked('pve1', some, { excluded_nodes: ['pve1'] }), [
-    { subject: 'pve1', why: 'excluded by patch: false', remedy: 'remove nodes.pve1.patch' },
+    {
+      subject: 'pve1',
+      why: 'excluded by patch: false',
+      remedy: 'remove nodes.pve1.patch. To patch a node only by hand, give each schedule that covers it targets that leave it out',
+    },
   ]);
   assert.deepEqual(asked('pve2', some), [{ subject: 'pve2', why: 'nothing pending, no reboot due', remedy: '' }]);
   assert.deepEqual(asked('102', some), [
