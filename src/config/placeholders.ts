@@ -9,18 +9,27 @@ export interface PlaceholderUse {
   readonly placeholder: string;
 }
 
+const groupNamePattern = /(?<=^(?:tag|pool):)NAME$/;
+
 /** Shell code has names such as `$PATH` and `$USER`, so each placeholder counts only in the form in which an example has it. */
 const placeholderPatterns: readonly RegExp[] = [
   /^(?:STORAGE|NAME|ADDRESS|COMMAND|VALUE)$/,
   /(?<=^|[\s'"])\/(?:FOLDER|PATH)(?=$|[\s'"/])/,
   /(?<=^https?:\/\/\S+\/)TOPIC$/,
+  /(?<=^recipe:.*[\s'"])FOLDER(?=$|[\s'".])/,
+  groupNamePattern,
   /^USER(?=@\S+$)/,
   /(?<=^[\w.-]+@|^\w+:\/\/)ADDRESS(?=$|[:/])/,
 ];
 
 export function listPlaceholderUses(value: unknown, path: readonly string[] = []): readonly PlaceholderUse[] {
+  // Elsewhere, TOPIC may be the name of an environment variable.
+  if (value === 'TOPIC' && path.at(-1) === 'topic') return [{ path, placeholder: value }];
   if (typeof value === 'string')
     return placeholderPatterns.flatMap((pattern) => pattern.exec(value) ?? []).map((placeholder) => ({ path, placeholder }));
   if (Array.isArray(value)) return value.flatMap((item) => listPlaceholderUses(item, path));
-  return isYamlMapping(value) ? Object.entries(value).flatMap(([key, item]) => listPlaceholderUses(item, [...path, key])) : [];
+  if (!isYamlMapping(value)) return [];
+  return Object.entries(value).flatMap(([key, item]) =>
+    listPlaceholderUses(groupNamePattern.test(key) ? [key, item] : item, [...path, key]),
+  );
 }
