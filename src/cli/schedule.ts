@@ -5,7 +5,7 @@ import {
   findTimerIssues,
   findTimerWindowIssues,
   getConfiguredCalendars,
-  getTimerOnCommand,
+  enableTimerCommand,
   isScheduleApplied,
   isTimerOverridden,
   listPackagedStartsMs,
@@ -74,8 +74,8 @@ export async function describeNextScheduledRun(
   const { isActive, nextStartMs, hasIntervals } = timer.value;
   if (!isActive)
     return {
-      notes: [rich`No run is scheduled. To turn the timer on: ${getTimerOnCommand(config)}`],
-      warnings: [describeTimerOff(getTimerOnCommand(config))],
+      notes: [rich`No run is scheduled. To turn the timer on: ${enableTimerCommand}`],
+      warnings: [describeTimerOff(enableTimerCommand)],
     };
   const issues = findTimerIssues(config, timer.value).map(({ headline }) => capitalizeSentence(headline));
   if (nextStartMs === undefined)

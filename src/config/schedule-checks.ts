@@ -25,12 +25,8 @@ export interface ScheduleIssue {
 /** The schedule in the packaged `proxroll.timer`. */
 export const packagedCalendar = 'Sun *-*-* 04:00:00';
 
-export const enableTimerCommand = cmd`systemctl enable --now proxroll.timer`;
-
 /** Without a schedule, the timer alone would patch and reboot everything on Sundays, so `setup` asks first. */
-export function getTimerOnCommand(config: ScheduleConfig): RichText {
-  return listConfiguredTimes(config).length === 0 ? cmd`proxroll setup` : enableTimerCommand;
-}
+export const enableTimerCommand = cmd`proxroll setup`;
 
 /** The timer is stopped for the change, because a running timer may fire at once when its times change. */
 const revertTimerCommand = rich`${cmd`systemctl stop proxroll.timer`}; ${cmd`systemctl revert proxroll.timer`}; ${cmd`systemctl start proxroll.timer`}`;

@@ -110,7 +110,7 @@ const checks: readonly (readonly [title: string, config: string, timer: TimerSta
     ],
     ['an override that leaves the times alone', 'schedule: sat 04:00', { ...applied, overrides: ['/etc/override.conf'] }, true, noRemark],
     ['a schedule that is not applied yet', 'schedule: sat 04:00', packaged, true, /to update it: proxroll config apply/],
-    ['a schedule while the timer is off', 'schedule: sat 04:00', off, true, /the timer is off.*systemctl enable --now proxroll\.timer/],
+    ['a schedule while the timer is off', 'schedule: sat 04:00', off, true, /the timer is off.*proxroll setup/],
     ['a timer that cannot be read', 'schedule: sat 04:00', new Error('no bus'), true, /the timer could not be checked: no bus/],
     [
       'a start that daylight saving time skips',

@@ -90,5 +90,5 @@ test('advises turning a stopped timer on', async () => {
   await site.program.clock.pass(5 * 24 * 3_600_000);
   await site.program.calls(['updates', '--refresh']);
   const text = (await readLines(site)).join('\n');
-  assert.match(text, /^Scheduled patching has fallen behind\. No run is scheduled\.[^]*systemctl enable --now proxroll\.timer/);
+  assert.match(text, /^Scheduled patching has fallen behind\. No run is scheduled\.[^]*proxroll setup/);
 });

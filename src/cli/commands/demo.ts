@@ -52,9 +52,9 @@ export function addDemoCommand(program: Command, session: CliSession): void {
         // The broken update is part of the demo, so it does not fail the command.
         session.exit = exit === Exit.incomplete ? Exit.ok : exit;
         if (json) return;
-        const command = createColourizer(environment.err.colour)('bold', 'proxroll check');
+        const command = createColourizer(environment.err.colour)('bold', 'proxroll setup');
         session.printNotice('\nThat was a simulated cluster, with an update that was meant to break "shop".');
-        session.printNotice(`To check a node of your own, without changing anything, run:\n  ${command}`);
+        session.printNotice(`To set up a node of your own, run this there. It asks before it changes anything:\n  ${command}`);
       },
     );
 }

@@ -67,7 +67,7 @@ function renderSchedule({ rootFacts, nowMs }: WebUiViewData): SafeHtml {
   const first = findNextSchedule(schedules);
   const { nextRunAtMs, requiresApproval, approved } = first ?? rootFacts;
   if (nextRunAtMs === undefined)
-    return markup`<p class="when">Not scheduled</p><small>To turn the timer on, run <code>systemctl enable --now proxroll.timer</code></small>`;
+    return markup`<p class="when">Not scheduled</p><small>To turn the timer on, run <code>proxroll setup</code></small>`;
   const when = formatScheduledStart(nextRunAtMs, nowMs);
   const approval = approved !== undefined ? renderBadge('good', 'approved') : renderBadge('warn', 'needs approval');
   const badge =

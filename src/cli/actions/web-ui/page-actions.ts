@@ -299,8 +299,7 @@ async function approve(session: CliSession, { plan, reason }: Extract<WebUiActio
     return {
       said: 'The plan is approved, but scheduled runs start without approval anyway; to require approval, set timer: approved-plans in the configuration',
     };
-  if (nextRunAtMs === undefined)
-    return { said: 'The plan is approved, but the timer is off; turn it on with: systemctl enable --now proxroll.timer' };
+  if (nextRunAtMs === undefined) return { said: 'The plan is approved, but the timer is off; turn it on with: proxroll setup' };
   return { said: `The plan is approved, and the timer will run it at ${formatDateTime(nextRunAtMs)}` };
 }
 
