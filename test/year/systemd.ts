@@ -31,7 +31,10 @@ export class SimSystemd {
   #hasMissedRefresh = false;
   #service = { isActive: false, exit: 0, startedAtMs: 0 };
 
-  constructor(program: SimulatedProgram) {
+  constructor(
+    program: SimulatedProgram,
+    private readonly isTimerEnabled = (): boolean => true,
+  ) {
     this.#program = program;
     const { world, clock, disk } = program;
     world.onNodeDown.add((node) => {
@@ -176,8 +179,8 @@ export class SimSystemd {
       void this.#runService('person');
       return '';
     }
-    if (line.startsWith('busctl') && line.includes('proxroll')) return `t ${this.findNextStartMs() * 1000}\n`;
-    const timerState = this.#isTimerStopped ? 'inactive' : 'active';
+    if (line.startsWith('busctl') && line.includes('proxroll')) return `t ${this.isTimerEnabled() ? this.findNextStartMs() * 1000 : 0}\n`;
+    const timerState = this.#isTimerStopped || !this.isTimerEnabled() ? 'inactive' : 'active';
     if (line === 'systemctl is-active proxroll.timer') return `${timerState}\n`;
     if (line.startsWith('systemctl show proxroll.timer')) return `ActiveState=${timerState}\n`;
     if (!line.startsWith('systemctl show proxroll.service')) return undefined;

@@ -49,7 +49,7 @@ export class Owner {
   ) {
     this.world = program.world;
     this.repositories = new Repositories(program.world);
-    this.#systemd = new SimSystemd(program);
+    this.#systemd = new SimSystemd(program, () => this.#timer.isOn);
     program.caller = 'root';
     program.onTold = (receiver, message) => void this.messages.push({ receiver, message });
   }
