@@ -96,13 +96,18 @@ export function isEntryWithoutEffect(
   config: Pick<Config, 'guests'>,
   guests: readonly PatchCandidate[],
 ): boolean {
-  if (section !== 'patch' || selector.kind !== 'name' || typeof config.guests.patch[key] !== 'object') return false;
+  const { patch } = config.guests;
+  const entry = patch[key];
+  if (section !== 'patch' || selector.kind !== 'name' || typeof entry !== 'object') return false;
   return guests.every((guest) => {
     const { kind } = decideGuestSelection(config, guest);
     if (kind === 'unselected' || kind === 'forbidden') return true;
     if (kind !== 'selected' || findUndecidedEntry(config, guest) !== undefined) return false;
     const renamed = { ...guest, name: selector.name };
-    return isDeepStrictEqual(resolveGuestPatchSettings(config, guest), resolveGuestPatchSettings(config, renamed));
+    // The guest's own entry has decided the settings that it has, so only the others could be lost to a typo.
+    const own = patch[formatGuestSelector({ kind: 'name', name: findGuestName(guest) ?? '' })];
+    const merged = { guests: { ...config.guests, patch: { ...patch, [key]: { ...entry, ...(typeof own === 'object' ? own : {}) } } } };
+    return isDeepStrictEqual(resolveGuestPatchSettings(config, guest), resolveGuestPatchSettings(merged, renamed));
   });
 }
 
