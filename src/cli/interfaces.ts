@@ -417,6 +417,8 @@ export interface CliActions {
   surveySite(existing: ConfigFileText): Promise<SiteSurvey>;
   /** Suggests the settings that the configuration file lacks, without changing anything. */
   suggestConfig(survey: SiteSurvey, choices?: SetupChoices): Promise<ConfigSuggestion>;
+  /** Stores which guests this configuration names, so that a later deletion is not taken for a typo. */
+  rememberNamedGuests(cluster: ClusterState, config: Config): Promise<void>;
   /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */
   devices(controller?: string): Promise<UnifiDeviceList>;
   /** Returns the cluster-wide hold that prevents the timer from starting a run at the time `atMs` (by default, now), if there is one. */

@@ -38,6 +38,8 @@ import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from
 import { listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/context/runtime.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import { addNamedGuests } from '../../stages/pve/discovery/guests/named-guests.ts';
+import { readRecordSummary, updateMachineRecords } from '../../engine/records/record-store.ts';
 import { surveySite } from '../config-suggest/site-survey.ts';
 import { suggestConfig, suggestGuestLines } from '../config-suggest/suggest-config.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
@@ -356,6 +358,9 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     },
     surveySite: (existing) => surveySite(toReadOnlyRuntime(runtime), existing),
     suggestConfig: (survey, choices) => suggestConfig(toReadOnlyRuntime(runtime), survey, choices),
+    rememberNamedGuests: async (cluster, config) => {
+      await updateMachineRecords(runtime.ports, (records) => records, addNamedGuests(cluster, await readRecordSummary(store), config));
+    },
     devices: async (controller) => {
       const readOnly = toReadOnlyRuntime(runtime);
       return listUnifiDevices(readOnly, await discoverCluster(readOnly), controller);

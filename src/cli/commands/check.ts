@@ -50,17 +50,20 @@ export function addCheckCommand(program: Command, session: CliSession): void {
   });
 }
 
+/** @param isInteractiveRun - Checks for a person's `proxroll run`, which asks about the shutdowns that its reboots need. */
 export async function checkRun(
   session: CliSession,
   targets: readonly string[] = [],
   { json, accept, schedule }: CheckOptions = {},
+  isInteractiveRun = false,
 ): Promise<void> {
   session.setRunScope(omitUndefined({ accept, schedule }), targets);
   const actions = await session.connect();
   const result = await actions.check();
   const blockingRun = await findBlockingRun(actions, session.globals.schedule);
-  const reboot = blockingRun === undefined ? await actions.checkReboots(result) : undefined;
-  const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...(reboot ?? result).findings];
+  const reboot = blockingRun === undefined && !isInteractiveRun ? await actions.checkReboots(result) : undefined;
+  const open = (reboot ?? result).findings.filter(({ fixes = [] }) => !isInteractiveRun || !fixes.some(({ shutsDown }) => shutsDown));
+  const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...open];
   const blocked = findings.some(isBlockingFinding);
   assertAcceptedIdsExist(accept, findings);
   if (json)

@@ -2,7 +2,7 @@
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
-import { wasOffered, type EarlierSuggestions } from './earlier-suggestions.ts';
+import { wasOffered, wasOfferedAlone, type EarlierSuggestions } from './earlier-suggestions.ts';
 import { isSelected, wouldAddGuest } from './guest-groups.ts';
 import type { GuestProfile } from './guest-profile.ts';
 import { hasTag } from '../../model/guest-selectors/selector.ts';
@@ -16,7 +16,7 @@ export function listNewBackupServers(
   const isNew = (guest: GuestFacts): boolean => {
     if (!isSelected(guest, config)) return wouldAddGuest('all', guest, config) && !wasOffered(guest, earlier);
     // A group that selects a backup server cannot patch it, so only an offer of its own counts.
-    return earlier.kind === 'none' || (earlier.kind === 'recorded' && !earlier.keys.includes(`${guest.vmid}`));
+    return !wasOfferedAlone(guest, earlier);
   };
   return profiles
     .flatMap(({ guest, inside }) => (inside?.appliance === 'Proxmox Backup Server' ? guest : []))

@@ -5,6 +5,7 @@
 import type { Config } from '../../config/schema.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { matchGuestSelector, parseGuestSelector } from '../../model/guest-selectors/selector.ts';
+import { getGuestFingerprint } from '../../model/records/guest-fingerprint.ts';
 
 export const suggestionHeading = '# Suggested by "proxroll config suggest", in addition to any existing settings.';
 export const setupHeading =
@@ -16,7 +17,7 @@ export type EarlierSuggestions =
   | { readonly kind: 'none' }
   /** The file has a suggestion of 0.8.0, or has lost its comments. Any guest may have been declined. */
   | { readonly kind: 'unrecorded' }
-  /** The keys are the VMIDs and groups that were offered. */
+  /** The keys are the guests and groups that were offered, and the answers to `proxroll setup`. */
   | { readonly kind: 'recorded'; readonly keys: readonly string[] };
 
 export function findEarlierSuggestions(text: string, { schedules }: Pick<Config, 'schedules'>): EarlierSuggestions {
@@ -28,11 +29,38 @@ export function findEarlierSuggestions(text: string, { schedules }: Pick<Config,
   return { kind: isSetUp ? 'unrecorded' : 'none' };
 }
 
+/** What a key says about its guest: that its line was written, that the owner said no, or that its application was offered. */
+export type GuestRecord = '' | 'no-' | 'application-';
+
+/** Returns a key such as `105/3fa2c1`. The second part tells the guest from a later one with the same VMID. */
+export function getGuestKey(guest: GuestFacts, record: GuestRecord = ''): string {
+  const [mark] = listMarks(guest);
+  return `${record}${guest.vmid}${mark === undefined ? '' : `/${mark}`}`;
+}
+
+/** The best evidence comes first. Any of them matches, because a guest can gain a `uid` or a network card later. */
+function listMarks(guest: GuestFacts): readonly string[] {
+  const { uid, macs = [], name } = getGuestFingerprint(guest);
+  const ids = [uid ?? [], macs].flat().map((id) => id.replaceAll(/\W/g, '').slice(-6));
+  return [...ids, name?.replaceAll(/[^\w.-]/g, '') ?? ''].flatMap((mark) => mark.toLowerCase() || []);
+}
+
+/** Releases up to 0.9.0 recorded only the VMID. */
+export function isRecorded(guest: GuestFacts, earlier: EarlierSuggestions, record: GuestRecord = ''): boolean {
+  if (earlier.kind !== 'recorded') return false;
+  return earlier.keys.some((key) => {
+    const [start, mark] = key.split('/');
+    return start === `${record}${guest.vmid}` && (mark === undefined || !guest.config.known || listMarks(guest).includes(mark));
+  });
+}
+
+export function wasOfferedAlone(guest: GuestFacts, earlier: EarlierSuggestions): boolean {
+  return earlier.kind === 'unrecorded' || isRecorded(guest, earlier) || isRecorded(guest, earlier, 'no-');
+}
+
 export function wasOffered(guest: GuestFacts, earlier: EarlierSuggestions): boolean {
-  if (earlier.kind !== 'recorded') return earlier.kind === 'unrecorded';
-  return earlier.keys
-    .flatMap((key) => parseGuestSelector(key) ?? [])
-    .some((selector) => matchGuestSelector(selector, guest) !== 'no-match');
+  const groups = earlier.kind === 'recorded' ? earlier.keys.flatMap((key) => (key.includes(':') && parseGuestSelector(key)) || []) : [];
+  return wasOfferedAlone(guest, earlier) || groups.some((selector) => matchGuestSelector(selector, guest) !== 'no-match');
 }
 
 export function formatOfferedKeys(keys: readonly string[]): readonly string[] {

@@ -6,10 +6,10 @@ import { formatShortList } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { mayOverrideSnapshot, risksData } from './database-rollback-risk.ts';
 import { chooseGroups, findExclusion, isSelected, withPatchEntry, wouldAddGuest } from './guest-groups.ts';
-import type { GuestProfile } from './guest-profile.ts';
+import { getSystemRecipe, type GuestProfile } from './guest-profile.ts';
 import { chooseGroupProtection, chooseGuestProtection, formatProtection, type SiteFacts } from './snapshot-or-backup.ts';
 import { formatComment, formatEntry, quoteName } from './yaml-text.ts';
-import { wasOffered, type EarlierSuggestions } from './earlier-suggestions.ts';
+import { getGuestKey, wasOffered, type EarlierSuggestions } from './earlier-suggestions.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 
 const protectionComment = [
@@ -21,13 +21,17 @@ const protectionComment = [
 
 /** Gives each guest its own line, so that the reader can pick some. */
 export function suggestSingleGuests(profiles: readonly GuestProfile[], site: SiteFacts): readonly string[] {
-  const added = profiles.filter(({ guest, isPatchable }) => isPatchable && wouldAddGuest(`${guest.vmid}`, guest, site.config));
-  return added.length === 0 ? [] : [...protectionComment, ...added.map((profile) => formatGuestLine(profile, site, profile.guest.vmid))];
+  const added = profiles.filter(
+    (one) => (one.isPatchable || getSystemRecipe(one) !== undefined) && wouldAddGuest(`${one.guest.vmid}`, one.guest, site.config),
+  );
+  return added.length === 0 ? [] : [...protectionComment, ...added.map((profile) => formatEnrolmentLine(profile, site))];
 }
 
 export interface GuestSuggestion {
   readonly lines: readonly string[];
-  /** The VMIDs and groups that must not be suggested again. */
+  /** The keys of the groups among the lines. */
+  readonly groups: readonly string[];
+  /** The guests and groups that must not be suggested again. */
   readonly offered: readonly string[];
   /** The guests that stay unpatched, because the owner may have deleted their lines. */
   readonly declined: readonly GuestFacts[];
@@ -62,7 +66,7 @@ export function suggestAllGuests(profiles: readonly GuestProfile[], written: Sit
       'Included, but not inspected for a database',
       others.filter((one) => grouped.has(one) && one.inside === undefined),
     ),
-    ...single.map((profile) => formatGuestLine(profile, site, chooseKey(profile.guest, site))),
+    ...single.map((profile) => formatEnrolmentLine(profile, site)),
     ...atRisk.map((profile) => formatKeepLine(profile, site)),
     ...[...new Set(groups.flatMap(({ unprotected }) => unprotected))].map(({ guest }) => formatUnchangedGuest(guest, site)),
     ...(excludesFrozen ? ['tag:frozen: never'] : []),
@@ -76,7 +80,8 @@ export function suggestAllGuests(profiles: readonly GuestProfile[], written: Sit
   const recorded = earlier.kind === 'recorded' ? single : [...single, ...selected, ...declined];
   return {
     lines,
-    offered: [...groups.map(({ key }) => key), ...recorded.filter((one) => !grouped.has(one)).map(({ guest }) => `${guest.vmid}`)],
+    groups: groups.map(({ key }) => key),
+    offered: [...groups.map(({ key }) => key), ...recorded.filter((one) => !grouped.has(one)).map(({ guest }) => getGuestKey(guest))],
     declined: declined.filter(({ isPatchable }) => isPatchable).map(({ guest }) => guest),
     recipeCandidates: isFirst ? [...selected, ...others] : single,
   };
@@ -85,7 +90,8 @@ export function suggestAllGuests(profiles: readonly GuestProfile[], written: Sit
 /** Prefers the guest's name, because an entry with its VMID would keep the next guest with that VMID from being patched. */
 function chooseKey(guest: GuestFacts, site: SiteFacts): string | number {
   const { vmid, name } = guest;
-  return findNameKey(guest, site) === quoteName(name) && !Object.hasOwn(site.config.guests.patch, name) ? name : vmid;
+  const isTaken = [name, `name:${name}`].some((key) => Object.hasOwn(site.config.guests.patch, key));
+  return findNameKey(guest, site) === quoteName(name) && !isTaken ? name : vmid;
 }
 
 export function formatGuestEntry(key: string | number, { name }: GuestFacts, settings: readonly string[]): string {
@@ -100,9 +106,13 @@ export function addNote(line: string, note: string | undefined): string {
   return note === undefined ? line : `${line} # ${toSingleLine(note, 200)}`;
 }
 
-function formatGuestLine(profile: GuestProfile, site: SiteFacts, key: string | number): string {
-  const protection = chooseGuestProtection(profile, site);
-  return addNote(formatGuestEntry(key, profile.guest, formatProtection(protection)), protection.exception);
+/** Every command that offers to patch one more guest prints or writes this line. */
+export function formatEnrolmentLine(profile: GuestProfile, site: SiteFacts): string {
+  const { guest } = profile;
+  const [protection, recipe] = [chooseGuestProtection(profile, site), getSystemRecipe(profile)];
+  const settings = [...(recipe?.settings ?? []), ...formatProtection(protection)];
+  const notes = [recipe?.note, protection.exception].flatMap((note) => note ?? []);
+  return addNote(formatGuestEntry(chooseKey(guest, site), guest, settings), notes.join('; ') || undefined);
 }
 
 /** The guest inherits its other settings as before. */

@@ -10,7 +10,12 @@ import { listKnownWorkloads } from '../../model/health/workload.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { fuseMountsQuery } from '../../stages/os-patching/clients/container-mounts.ts';
-import { findSystemRecipe, isHomeAssistantOs, suggestCommandSettings } from '../../stages/os-patching/machine/command-only.ts';
+import {
+  findSystemRecipe,
+  isHomeAssistantOs,
+  isOciContainer,
+  suggestCommandSettings,
+} from '../../stages/os-patching/machine/command-only.ts';
 import { findFreezeHazard } from '../../stages/os-patching/snapshots/freeze-hazard.ts';
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../../stages/os-patching/machine/machine.ts';
 import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapshot-support.ts';
@@ -32,6 +37,11 @@ export interface GuestProfile {
     readonly appliance: string | undefined;
     readonly recipe: RecipeSuggestion | undefined;
   };
+}
+
+/** Returns the recipe without which the guest's system cannot be patched. */
+export function getSystemRecipe({ inside }: GuestProfile): RecipeSuggestion | undefined {
+  return inside?.recipe?.application === undefined ? inside?.recipe : undefined;
 }
 
 export function readGuestProfiles(
@@ -81,7 +91,7 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
 }
 
 function suggestSystemRecipe(machine: MachineToPatch, system: OsRelease): RecipeSuggestion | undefined {
-  if (findSystemRecipe(system) === undefined) return undefined;
+  if (findSystemRecipe(system) === undefined || isOciContainer(machine)) return undefined;
   const settings = ['upgrade: command', ...suggestCommandSettings(machine, system)];
   return isHomeAssistantOs(system) ? { settings, note: 'untested on the real system' } : { settings };
 }

@@ -13,6 +13,7 @@ import { assessRebootReadiness } from '../../stages/pve/preflight-checks/reboot-
 import { findNodeSkipReason } from '../../stages/pve/plan/skipped-nodes.ts';
 import { isNodeExcluded } from '../../config/node-settings.ts';
 import { pveStage } from '../../stages/pve/stage.ts';
+import type { SiteFacts } from './snapshot-or-backup.ts';
 import { formatComment } from './yaml-text.ts';
 
 /** Lists the lasting findings that prevent a run or a later reboot. */
@@ -30,6 +31,10 @@ export function suggestAgainstObstacle(
   config: Config,
 ): readonly string[] | undefined {
   return suggestPausingBalancer(obstacles, cluster, config) ?? suggestOwnPolicies(obstacles, cluster, config);
+}
+
+export function hasActiveBalancer({ cluster, config }: Pick<SiteFacts, 'cluster' | 'config'>): boolean {
+  return suggestPausingBalancer(listObstacles(cluster, config), cluster, config) !== undefined;
 }
 
 function suggestPausingBalancer(obstacles: readonly Finding[], cluster: ClusterState, config: Config): readonly string[] | undefined {

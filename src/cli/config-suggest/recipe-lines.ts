@@ -3,8 +3,8 @@ import { resolveGuestPatchSettings } from '../../config/guest-patching.ts';
 import { hasTag, isSameTag } from '../../model/guest-selectors/selector.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { isSelected } from './guest-groups.ts';
-import { addNote, findNameKey, formatGuestEntry } from './guest-lines.ts';
-import type { GuestProfile } from './guest-profile.ts';
+import { addNote, findNameKey, formatEnrolmentLine, formatGuestEntry } from './guest-lines.ts';
+import { getSystemRecipe, type GuestProfile } from './guest-profile.ts';
 import { communityScriptsRecipe, type Application, type RecipeSuggestion } from './recipe-detection.ts';
 import type { SiteFacts } from './snapshot-or-backup.ts';
 import { formatEntry } from './yaml-text.ts';
@@ -27,9 +27,12 @@ export function listApplications(profiles: readonly GuestProfile[], site: SiteFa
 
 /** @param kinds - `systems` leaves out the applications. */
 export function suggestCommentedRecipes(candidates: readonly GuestProfile[], site: SiteFacts, kinds: 'all' | 'systems'): readonly string[] {
-  const own = candidates.flatMap(({ guest, inside: { recipe } = {} }) =>
-    recipe === undefined || (kinds === 'systems' && recipe.application !== undefined) ? [] : (formatRecipeLine(guest, recipe, site) ?? []),
-  );
+  const own = candidates.flatMap((profile) => {
+    const { guest, inside: { recipe } = {} } = profile;
+    if (recipe === undefined || (kinds === 'systems' && recipe.application !== undefined)) return [];
+    if (isSelected(guest, site.config)) return formatRecipeLine(guest, recipe, site) ?? [];
+    return getSystemRecipe(profile) === undefined ? [] : formatEnrolmentLine(profile, site);
+  });
   const tag = 'tag:community-script';
   const hasScripts =
     kinds === 'all' &&
@@ -48,12 +51,12 @@ function lacksUpdate(guest: GuestFacts, { config }: SiteFacts): boolean {
   return resolveGuestPatchSettings(config, guest).update === undefined;
 }
 
-/** An entry enrols its guest, so one that is not patched yet gets a snapshot with it. The owner's own `checks` stay. */
+/** The guest must be patched already, because an entry would enrol it. The owner's own `checks` stay. */
 function formatRecipeLine(guest: GuestFacts, { settings, note }: RecipeSuggestion, site: SiteFacts): string | undefined {
   const { config } = site;
   const key = [findNameKey(guest, site), guest.vmid].find((one) => one !== undefined && !Object.hasOwn(config.guests.patch, one));
   if (key === undefined || !lacksUpdate(guest, site)) return undefined;
   const hasChecks = resolveGuestPatchSettings(config, guest).checks.length > 0;
   const added = settings.filter((setting) => !(hasChecks && setting.startsWith('checks:')));
-  return addNote(formatGuestEntry(key, guest, [...added, ...(isSelected(guest, config) ? [] : ['snapshot: keep'])]), note);
+  return addNote(formatGuestEntry(key, guest, added), note);
 }

@@ -37,23 +37,25 @@ export function suggestSchedules(
   const backupServers = wanted.backupServers ? serverVmids : [];
   if (!wanted.guests && !wanted.nodes && backupServers.length === 0) return [];
   const nodeScheduleName = (name: string): string => (Object.hasOwn(config.schedules, name) ? `${name}-nodes` : name);
+  // The stage `machines` would bring the owner's other machines along, and the update of a NAS can shut guests down.
+  const hasMachines = Object.keys(config.machines).length > 0;
+  const serverTargets = `targets: [${backupServers.join(', ')}]`;
   if (config.windows.length > 0) {
     const starts = `schedule: [${config.windows.map(formatWindowStart).join(', ')}]`;
-    const entry = wanted.nodes ? formatEntry('in-window', [starts]) : formatEntry('nightly', [starts, 'stages: [guests, machines]']);
-    return formatSection('schedules', ['# Runs start when your maintenance windows open.', entry]);
+    const ownRuns = [
+      ...(wanted.guests ? [formatEntry('nightly', [starts, hasMachines ? 'stages: [guests]' : 'stages: [guests, machines]'])] : []),
+      ...(backupServers.length > 0 && (hasMachines || !wanted.guests) ? [formatEntry('backup-servers', [starts, serverTargets])] : []),
+    ];
+    const entries = wanted.nodes ? [formatEntry('in-window', [starts])] : ownRuns;
+    return formatSection('schedules', ['# Runs start when your maintenance windows open.', ...entries]);
   }
   const windowHours = Math.min(12, Math.max(4, cluster.nodes.length));
   const { hour, isClear } = chooseStartHour(jobs, 1 + windowHours, config.time_zone);
   const [night, opens, closes] = [hour, hour + 1, hour + 1 + windowHours].map((one) => `${`${one % 24}`.padStart(2, '0')}:00`);
   const { isMonthly, limitsNights } = chooseNodeRhythm({ cluster, config });
   const limits = limitsNights && wanted.nodes ? ['upgrade: security'] : [];
-  // The stage `machines` would bring the owner's other machines along, and the update of a NAS can shut guests down.
-  const joinsNightly = backupServers.length > 0 && wanted.guests && Object.keys(config.machines).length === 0;
-  const ownRun = formatEntry('backup-servers', [
-    `schedule: [daily ${night?.replace(':00', ':30')}]`,
-    `targets: [${backupServers.join(', ')}]`,
-    ...limits,
-  ]);
+  const joinsNightly = backupServers.length > 0 && wanted.guests && !hasMachines;
+  const ownRun = formatEntry('backup-servers', [`schedule: [daily ${night?.replace(':00', ':30')}]`, serverTargets, ...limits]);
   const nightly = [
     `# Guests get their ${limits.length > 0 ? 'security ' : ''}updates every night, and restart if those need it.`,
     formatEntry('nightly', [`schedule: [daily ${night}]`, joinsNightly ? 'stages: [guests, machines]' : 'stages: [guests]', ...limits]),

@@ -5,7 +5,6 @@
 import { listSelectingKeys } from '../../config/guest-patching.ts';
 import { listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
-import type { GuestFacts } from '../../model/guests/guest.ts';
 import type { Paragraph } from './addition.ts';
 import type { SiteSurvey } from './site-survey.ts';
 
@@ -21,11 +20,7 @@ export interface SetupChoices {
 /** `all` includes the applications that an earlier setup has declined. */
 export type ApplicationChoice = 'all' | 'new' | 'none';
 
-export const answerKeys = { guests: '(guests)', nodes: '(nodes)', messages: '(messages)' } as const;
-
-export function getApplicationKey({ vmid }: GuestFacts): string {
-  return `(application-${vmid})`;
-}
+export const answerKeys = { guests: '(guests)', nights: '(nights)', nodes: '(nodes)', messages: '(messages)' } as const;
 
 export function wasAnswered(key: string, { earlier }: Pick<SiteSurvey, 'earlier'>): boolean {
   return earlier.kind === 'recorded' && earlier.keys.includes(key);
@@ -33,6 +28,29 @@ export function wasAnswered(key: string, { earlier }: Pick<SiteSurvey, 'earlier'
 
 export function hasDeclinedAllGuests(survey: SiteSurvey): boolean {
   return wasAnswered(answerKeys.guests, survey) && listSelectingKeys(survey.site.config).length === 0;
+}
+
+export function hasDeclinedAnyGuest(survey: SiteSurvey): boolean {
+  const { earlier } = survey;
+  return wasAnswered(answerKeys.nights, survey) || (earlier.kind === 'recorded' && earlier.keys.some(isDeclinedGuestKey));
+}
+
+/** Forgets each "no" to a guest. A guest whose line the owner has deleted keeps its record. */
+export function reopenDeclinedGuests(survey: SiteSurvey): SiteSurvey {
+  const { earlier } = survey;
+  if (earlier.kind !== 'recorded') return survey;
+  return { ...survey, earlier: { ...earlier, keys: earlier.keys.filter((key) => !isDeclinedGuestKey(key)) } };
+}
+
+function isDeclinedGuestKey(key: string): boolean {
+  return key.startsWith('no-');
+}
+
+/** Returns whether a "yes" to the guests writes their schedule. The owner's own schedules may keep guests apart on purpose. */
+export function lacksGuestSchedule(survey: SiteSurvey): boolean {
+  const { config } = survey.site;
+  const wasDeclined = wasAnswered(answerKeys.nights, survey) && !Object.hasOwn(config.schedules, 'nightly');
+  return !hasSchedule(config) || (wasDeclined && config.schedule.length === 0);
 }
 
 export function hasSchedule({ schedule, schedules }: Config): boolean {

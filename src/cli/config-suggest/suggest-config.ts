@@ -15,14 +15,21 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { formatAddition, parseWithAddition, type Paragraph } from './addition.ts';
 import { listNewBackupServers, suggestBackupServers } from './backup-server-lines.ts';
 import { staysAtRisk } from './database-rollback-risk.ts';
-import { formatOfferedKeys, setupHeading, type EarlierSuggestions } from './earlier-suggestions.ts';
+import { formatOfferedKeys, getGuestKey, isRecorded, setupHeading, type EarlierSuggestions } from './earlier-suggestions.ts';
 import { isSelected } from './guest-groups.ts';
 import { suggestAllGuests, suggestSingleGuests } from './guest-lines.ts';
 import { readGuestProfiles } from './guest-profile.ts';
 import { listObstacles, suggestAgainstObstacle } from './obstacle-lines.ts';
 import { listApplications, suggestCommentedRecipes, type FoundApplication } from './recipe-lines.ts';
 import { suggestSchedules, type WantedSchedules } from './schedule-lines.ts';
-import { answerKeys, getApplicationKey, hasDeclinedAllGuests, hasSchedule, wasAnswered, type SetupChoices } from './setup-choices.ts';
+import {
+  answerKeys,
+  hasDeclinedAllGuests,
+  lacksGuestSchedule,
+  reopenDeclinedGuests,
+  wasAnswered,
+  type SetupChoices,
+} from './setup-choices.ts';
 import { readJobs, type SiteSurvey } from './site-survey.ts';
 import { describeUnreadFacts } from './unread-facts.ts';
 import { formatComment, formatSection } from './yaml-text.ts';
@@ -50,13 +57,18 @@ export async function suggestConfig(runtime: Runtime, survey: SiteSurvey, choice
     // What discovery reads depends on the policies.
     const observed = await discoverCluster({ ...runtime, config: suggested });
     const obstacles = listObstacles(observed, suggested);
-    const lines = survey.earlier.kind === 'none' ? suggestAgainstObstacle(obstacles, observed, suggested) : undefined;
+    const lines = mayDisruptForNodes(survey, choices) ? suggestAgainstObstacle(obstacles, observed, suggested) : undefined;
     if (lines === undefined) {
       const guestsAtRisk = survey.profiles.filter((profile) => staysAtRisk(profile, suggested)).map(({ guest }) => guest);
       return { addition: formatAddition(paragraphs, choices && setupHeading), notes, obstacles, guestsAtRisk };
     }
     paragraphs.push(lines);
   }
+}
+
+/** Setup permits shutdowns and reboots only with a "yes" to the nodes. Otherwise, `proxroll run` asks about them itself. */
+function mayDisruptForNodes({ earlier }: SiteSurvey, choices: SetupChoices | undefined): boolean {
+  return choices === undefined ? earlier.kind === 'none' : choices.nodes === true;
 }
 
 export interface GuestOffer extends ReturnType<typeof suggestAllGuests> {
@@ -70,14 +82,15 @@ export interface GuestOffer extends ReturnType<typeof suggestAllGuests> {
   readonly applications: readonly FoundApplication[];
 }
 
-/** @param addsGuests - Without it, the offer only protects the databases that are patched already. */
+/** @param addsGuests - Without it, the offer has no lines, and only lists the applications of the guests that are patched already. */
 export function offerGuests(survey: SiteSurvey, addsGuests: boolean): GuestOffer {
   const { site, existing } = survey;
   const earlier: EarlierSuggestions = hasDeclinedAllGuests(survey) ? { kind: 'none' } : survey.earlier;
   const profiles = survey.profiles.filter(({ guest }) => addsGuests || isSelected(guest, site.config));
   const servers = addsGuests ? listNewBackupServers(profiles, site.config, earlier) : [];
   const others = profiles.filter(({ guest }) => !servers.includes(guest));
-  const suggestion = suggestAllGuests(others, site, earlier);
+  const all = suggestAllGuests(others, site, earlier);
+  const suggestion = addsGuests ? all : { ...all, lines: [], recipeCandidates: [] };
   const config = parseWithAddition(existing, [formatSection('guests', formatSection('patch', suggestion.lines))]);
   const added = others.flatMap(({ guest }) => (isSelected(guest, config) && !isSelected(guest, site.config) ? guest : []));
   const applications = listApplications(others, { ...site, config });
@@ -91,8 +104,11 @@ function suggestParagraphs(
   const { site, earlier } = survey;
   const { config, cluster } = site;
   const isFirst = earlier.kind === 'none';
-  const offer = offerGuests(survey, choices === undefined || (choices.guests ?? !hasDeclinedAllGuests(survey)));
-  const { servers, declined } = offer;
+  const addsGuests = choices === undefined || choices.guests === true;
+  const offer = offerGuests(survey, addsGuests);
+  const { servers } = offer;
+  const { declined } = choices === undefined ? offer : offerGuests(reopenDeclinedGuests(survey), true);
+  const mayDisrupt = mayDisruptForNodes(survey, choices);
   const serverVmids = servers.map(({ vmid }) => vmid);
   const applications = chooseApplications(offer, survey, choices);
   const lines = [
@@ -100,17 +116,20 @@ function suggestParagraphs(
     ...applications.map(({ line }) => line),
     ...suggestCommentedRecipes(offer.recipeCandidates, { ...site, config: offer.config }, choices === undefined ? 'all' : 'systems'),
   ];
-  const patchesGuests = listSelectingKeys(offer.config).length > 0;
   const settings = [
-    isFirst ? suggestRestarts(config) : [],
-    offer.isFirst && patchesGuests ? suggestKeptSnapshots(config) : [],
-    formatSection('guests', [...(isFirst ? suggestPolicy(config) : []), ...formatSection('patch', lines)]),
+    mayDisrupt ? suggestRestarts(config) : [],
+    addsGuests ? suggestKeptSnapshots(offer) : [],
+    formatSection('guests', [...(mayDisrupt ? suggestPolicy(config) : []), ...formatSection('patch', lines)]),
     suggestBackupServers(servers),
     suggestSchedules(site, chooseSchedules(offer, survey, choices), serverVmids),
     choices?.receivers ?? [],
   ];
   const hasSettings = settings.some(({ length }) => length > 0);
-  const keys = [...offer.offered, ...serverVmids.map(String), ...(choices === undefined ? [] : listAnswerKeys(offer, survey, choices))];
+  const keys = [
+    ...offer.offered,
+    ...servers.map((server) => getGuestKey(server)),
+    ...(choices === undefined ? [] : listAnswerKeys(offer, survey, choices)),
+  ];
   const needsRecord = isFirst ? hasSettings || choices !== undefined : keys.length > 0;
   const unread = describeUnreadFacts(cluster);
   const notes = [...unread];
@@ -124,7 +143,7 @@ function suggestParagraphs(
 }
 
 export function listNewApplications({ applications }: GuestOffer, survey: SiteSurvey): readonly FoundApplication[] {
-  return applications.filter(({ guest }) => !wasAnswered(getApplicationKey(guest), survey));
+  return applications.filter(({ guest }) => !isRecorded(guest, survey.earlier, 'application-'));
 }
 
 function chooseApplications(offer: GuestOffer, survey: SiteSurvey, choices: SetupChoices | undefined): readonly FoundApplication[] {
@@ -133,25 +152,25 @@ function chooseApplications(offer: GuestOffer, survey: SiteSurvey, choices: Setu
 }
 
 /** Without answers, nothing is suggested if the owner has already said when runs may happen. */
-function chooseSchedules(offer: GuestOffer, { site: { config }, earlier }: SiteSurvey, choices: SetupChoices | undefined): WantedSchedules {
+function chooseSchedules(offer: GuestOffer, survey: SiteSurvey, choices: SetupChoices | undefined): WantedSchedules {
+  const [{ config }, { earlier }] = [survey.site, survey];
   const patchesGuests = listSelectingKeys(offer.config).length > 0;
   if (choices === undefined) {
     const isDecided = ['schedule', 'schedules', 'windows', 'timer'].some((key) => isSetInConfigFile(config, [key]));
     const isWanted = earlier.kind === 'none' && !isDecided;
     return { guests: isWanted && patchesGuests, backupServers: isWanted, nodes: isWanted };
   }
-  // Schedules that were there before the first setup are the owner's own, and may keep guests apart on purpose.
-  const isOpen = !hasSchedule(config) || (earlier.kind !== 'none' && offer.isFirst && !Object.hasOwn(config.schedules, 'nightly'));
-  const isWanted = choices.guests === true && isOpen && config.schedule.length === 0;
+  const isWanted = choices.guests === true && lacksGuestSchedule(survey);
   return { guests: isWanted && patchesGuests, backupServers: isWanted, nodes: choices.nodes === true };
 }
 
 function listAnswerKeys(offer: GuestOffer, survey: SiteSurvey, choices: SetupChoices): readonly string[] {
-  const declined = choices.guests === false ? offerGuests(survey, true).added.map(({ vmid }) => `${vmid}`) : [];
+  const declined = choices.guests === false ? offerGuests(survey, true).added.map((guest) => getGuestKey(guest, 'no-')) : [];
   const keys = [
     ...(choices.guests === false && listSelectingKeys(survey.site.config).length === 0 ? [answerKeys.guests] : declined),
+    ...(choices.guests === false && lacksGuestSchedule(survey) ? [answerKeys.nights] : []),
     ...(choices.nodes === undefined ? [] : [answerKeys.nodes]),
-    ...(choices.applications === undefined ? [] : offer.applications.map(({ guest }) => getApplicationKey(guest))),
+    ...(choices.applications === undefined ? [] : offer.applications.map(({ guest }) => getGuestKey(guest, 'application-'))),
     ...(choices.receivers === undefined ? [] : [answerKeys.messages]),
   ];
   return keys.filter((key) => !wasAnswered(key, survey));
@@ -163,28 +182,30 @@ export async function suggestGuestLines(
   cluster: ClusterState,
   runtime: Runtime,
 ): Promise<readonly string[]> {
-  const wanted = rows.filter(({ named, why }) => !named && why === undefined);
+  const wanted = rows.filter(({ named, system }) => !named && system !== undefined);
   if (wanted.length === 0) return [];
   // Here the jobs only rank the backup storages.
   const jobs = valueOrDefault(await readJobs(cluster, runtime), []);
   return suggestSingleGuests(await readGuestProfiles(wanted, cluster, runtime), { cluster, config: runtime.config, jobs });
 }
 
-function suggestKeptSnapshots(config: Config): Paragraph {
-  if (isSetInConfigFile(config, ['keep_snapshot_days'])) return [];
+export const suggestedSnapshotDays = 3;
+
+export function suggestKeptSnapshots({ config, isFirst }: GuestOffer): Paragraph {
+  if (!isFirst || listSelectingKeys(config).length === 0 || isSetInConfigFile(config, ['keep_snapshot_days'])) return [];
   return [
     '# For this long, "proxroll rollback GUEST" can take back the last two updates of a guest',
     '# whose disks are thin and on LVM-thin, ZFS, Ceph or Btrfs.',
-    'keep_snapshot_days: 3',
+    `keep_snapshot_days: ${suggestedSnapshotDays}`,
   ];
 }
 
-function suggestRestarts(config: Config): Paragraph {
+export function suggestRestarts(config: Config): Paragraph {
   if (isSetInConfigFile(config, ['restart_for_fixes'])) return [];
   return ['# A node also reboots if a security fix, such as one of OpenSSL, has no effect otherwise.', 'restart_for_fixes: all'];
 }
 
-function suggestPolicy(config: Config): Paragraph {
+export function suggestPolicy(config: Config): Paragraph {
   if (isSetInConfigFile(config, ['guests', 'policy', 'all']) || config.guests.policy['all'] !== undefined) return [];
   return ['# Guests that cannot move to another node are shut down while theirs reboots.', 'policy: { all: migrate-or-shutdown }'];
 }

@@ -7,7 +7,8 @@ import {
   answerKeys,
   hasDeclinedAllGuests,
   hasNodeSchedule,
-  hasSchedule,
+  hasDeclinedAnyGuest,
+  lacksGuestSchedule,
   wasAnswered,
   type ApplicationChoice,
   type SetupChoices,
@@ -16,7 +17,7 @@ import type { SiteSurvey } from '../config-suggest/site-survey.ts';
 import { listNewApplications, offerGuests } from '../config-suggest/suggest-config.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
-import { messageTargetForms, parseMessageTarget, type MessageTarget } from './message-target.ts';
+import { isTargetConfigured, messageTargetForms, parseMessageTarget, type MessageTarget } from './message-target.ts';
 import { explainApplications, explainGuests, explainNodes, listNodeNames } from './setup-text.ts';
 
 export interface SetupFlags {
@@ -34,21 +35,25 @@ export interface SetupAnswers extends SetupChoices {
 export async function askQuestions(session: CliSession, survey: SiteSurvey, flags: SetupFlags): Promise<SetupAnswers> {
   const guests = await askAboutGuests(session, survey, flags);
   const nodes = await askAboutNodes(session, survey, flags);
-  const applications = await askAboutApplications(session, survey, flags, guests ?? !hasDeclinedAllGuests(survey));
+  const applications = await askAboutApplications(session, survey, flags, guests === true);
   const target = await askAboutMessages(session, survey, flags);
   return { guests, nodes, applications, receivers: target?.lines, secret: target?.secret };
 }
 
 async function askAboutGuests(session: CliSession, survey: SiteSurvey, flags: SetupFlags): Promise<boolean | undefined> {
   const [offer, { config }] = [offerGuests(survey, true), survey.site];
-  const lacksSchedule = listSelectingKeys(config).length > 0 && !hasSchedule(config) && survey.earlier.kind === 'none';
+  const patchesGuests = listSelectingKeys(config).length > 0;
+  const lacksSchedule = patchesGuests && lacksGuestSchedule(survey) && (survey.earlier.kind === 'none' || flags.guests === 'yes');
   if (offer.added.length === 0 && !lacksSchedule) {
-    if (flags.guests === 'no' && listSelectingKeys(config).length > 0) throw createDecidedError(survey, 'patches guests', 'guests.patch');
+    if (flags.guests === 'no' && patchesGuests && !hasDeclinedAnyGuest(survey))
+      throw createDecidedError(survey, 'patches guests', 'guests.patch');
     return undefined;
   }
+  if (flags.guests === 'yes') printExplanation(session, explainGuests(offer, survey));
   if (flags.guests !== undefined) return flags.guests === 'yes';
   if (hasDeclinedAllGuests(survey)) return undefined;
-  const question = offer.isFirst && !hasSchedule(config) ? 'Patch the guests every night?' : 'Patch them too?';
+  const when = config.windows.length > 0 ? 'in your maintenance windows' : 'every night';
+  const question = lacksGuestSchedule(survey) ? `Patch the guests ${when}?` : 'Patch them too?';
   return askYesOrNo(session, explainGuests(offer, survey), question, true);
 }
 
@@ -69,16 +74,22 @@ async function askAboutApplications(
   flags: SetupFlags,
   addsGuests: boolean,
 ): Promise<ApplicationChoice | undefined> {
-  if (flags.applications !== undefined) return flags.applications === 'yes' ? 'all' : 'none';
-  const found = listNewApplications(offerGuests(survey, addsGuests), survey);
+  if (flags.applications === 'no') return 'none';
+  const offer = offerGuests(survey, addsGuests);
+  if (flags.applications === 'yes') {
+    printExplanation(session, explainApplications(offer.applications, offer, survey));
+    return 'all';
+  }
+  const found = listNewApplications(offer, survey);
   if (found.length === 0 || !session.environment.interactive) return undefined;
-  return (await askYesOrNo(session, explainApplications(found), 'Also update these applications?', false)) ? 'new' : 'none';
+  return (await askYesOrNo(session, explainApplications(found, offer, survey), 'Also update these applications?', false)) ? 'new' : 'none';
 }
 
 async function askAboutMessages(session: CliSession, survey: SiteSurvey, { messages }: SetupFlags): Promise<MessageTarget | undefined> {
   if (isSetInConfigFile(survey.site.config, ['receivers'])) {
-    if (messages !== undefined) throw createDecidedError(survey, 'says where messages go', 'receivers');
-    return undefined;
+    const target = messages === undefined ? undefined : await readMessagesFlag(session, messages);
+    if (target === undefined || (await isTargetConfigured(target, survey.site.config, session.environment))) return undefined;
+    throw createDecidedError(survey, 'sends messages elsewhere', 'receivers');
   }
   if (messages !== undefined) return readMessagesFlag(session, messages);
   if (wasAnswered(answerKeys.messages, survey)) return undefined;
@@ -87,7 +98,7 @@ async function askAboutMessages(session: CliSession, survey: SiteSurvey, { messa
   for (;;) {
     const target = parseMessageTarget(await prompt(session, 'Where do messages go? [root] '));
     if (target !== undefined) return target;
-    printParagraphs(session, [`Please enter ${messageTargetForms}.`]);
+    printParagraphs(session, [`Please enter ${messageTargetForms}. Replace TOPIC with a name that nobody can guess.`]);
   }
 }
 
@@ -99,7 +110,7 @@ async function readMessagesFlag({ environment }: CliSession, flag: string): Prom
   throw new CommandRefusedError(
     '--messages takes root, a mail address, or the full path of a file',
     '',
-    'put the address of an ntfy topic or a Discord webhook into a file, because it is a secret, and name that file',
+    'put the address of your own ntfy topic or Discord webhook into a file, because it is a secret, and name that file',
   );
 }
 
@@ -112,7 +123,7 @@ export function printParagraphs(session: CliSession, paragraphs: readonly RichTe
 }
 
 function printExplanation(session: CliSession, paragraphs: readonly RichText[]): void {
-  session.print('');
+  if (paragraphs.length > 0) session.print('');
   printParagraphs(session, paragraphs);
 }
 

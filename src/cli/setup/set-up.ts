@@ -2,36 +2,38 @@
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import type { RunTimer } from '../../ports/timer.ts';
 import type { ConfigFileText } from '../config-suggest/addition.ts';
-import { hasSchedule } from '../config-suggest/setup-choices.ts';
-import { offerGuests } from '../config-suggest/suggest-config.ts';
+import { findEarlierSuggestions } from '../config-suggest/earlier-suggestions.ts';
+import { hasNodeSchedule, hasSchedule, reopenDeclinedGuests } from '../config-suggest/setup-choices.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import { describeNextScheduledRun, giveTimerItsSchedule, openConfiguredTimer, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 import { askQuestions, printParagraphs, type SetupAnswers, type SetupFlags } from './ask-questions.ts';
 import { printGuestsAtRisk, readConfigFileText } from './config-file.ts';
-import { describeManualWork, describeSite } from './setup-text.ts';
+import { describeManualWork, describeSite, listNodeNames } from './setup-text.ts';
 import { checkRun } from '../commands/check.ts';
 import { testReceivers } from '../commands/notify.ts';
 
 export async function setUp(session: CliSession, flags: SetupFlags): Promise<void> {
   const actions = await session.connect();
   const timer = await openConfiguredTimer(session);
-  const survey = await actions.surveySite(await readConfigFileText(session));
+  const found = await actions.surveySite(await readConfigFileText(session));
+  const survey = flags.guests === 'yes' ? reopenDeclinedGuests(found) : found;
   printParagraphs(session, [describeSite(survey)]);
   const answers = await askQuestions(session, survey, flags);
   const { addition, notes, guestsAtRisk } = await actions.suggestConfig(survey, answers);
   await writeSettings(session, survey.existing, addition, answers);
+  const [config, existing] = [await session.config(), await readConfigFileText(session)];
+  await actions.rememberNamedGuests(survey.site.cluster, config);
   printParagraphs(session, notes);
   printGuestsAtRisk(session, guestsAtRisk);
   const isTestSent = answers.receivers === undefined || (await sendTestMessage(session));
   session.print('\nChecking the nodes.');
-  await checkRun(session);
+  await checkRun(session, [], {}, !hasNodeSchedule(config, listNodeNames(survey)));
   session.print('');
   await switchTimer(session, timer, answers);
-  const config = await session.config();
-  const written = { ...survey, site: { ...survey.site, config }, existing: await readConfigFileText(session) };
-  printParagraphs(session, describeManualWork(config, survey, offerGuests(written, false).applications.length > 0));
+  const earlier = findEarlierSuggestions(existing.text, config);
+  printParagraphs(session, describeManualWork({ ...survey, site: { ...survey.site, config }, existing, earlier }));
   if (!isTestSent) session.exit = Exit.usage;
 }
 

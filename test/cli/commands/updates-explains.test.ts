@@ -66,9 +66,9 @@ test('leads from the refusal for a new VM to a line that patches it with a snaps
   assert.match(await print(program, 'run', 'erp', '--dry-run'), /proxroll setup .*proxroll updates 130/);
   const readLines = async (command: string) => /^guests:\n[^]*/m.exec((await program.calls([command, '130'])).out)?.[0];
   const lines = await readLines('updates');
-  assert.match(lines ?? '', /^ {4}130: \{ name: erp, snapshot: if-possible/m);
+  assert.match(lines ?? '', /^ {4}erp: \{ snapshot: if-possible/m);
   assert.equal(await readLines('guests'), lines);
   program.config += `\n${lines}`;
   assert.match(await print(program, 'plan', 'erp'), /snapshot first|automatic rollback/);
-  assert.match(await print(program, 'updates', 'erp'), /selected by guests\.patch\.130 next run includes it/);
+  assert.match(await print(program, 'updates', 'erp'), /selected by guests\.patch\.erp next run includes it/);
 });

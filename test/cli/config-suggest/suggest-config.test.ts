@@ -178,8 +178,8 @@ test('the lines of proxroll guests get a broken container rolled back', async ()
   program.config = out.slice(out.indexOf('guests:\n'));
   assert.match(program.config, /A rollback discards all data/);
   assert.deepEqual(listPatchEntries(program.config), [
-    '110: { name: media, snapshot: if-possible, backup: usb }',
-    '111: { name: dovecot, snapshot: keep, backup: usb }',
+    'media: { snapshot: if-possible, backup: usb }',
+    'dovecot: { snapshot: keep, backup: usb }',
   ]);
   const inside = program.world.guest(110).inside ?? assert.fail();
   const stop = program.world.log.listen(({ event }) => {

@@ -41,6 +41,7 @@ export class SetupSite {
       },
       openTimer: () => Promise.resolve(this.#openTimer()),
       loadReceivers: this.#loadReceivers,
+      readText: (file) => Promise.resolve(Buffer.from(this.program.written.get(file) ?? this.program.config).toString()),
     });
     return { exit, questions, text: `${out} ${err}`.replaceAll(/\s+/g, ' ') };
   }

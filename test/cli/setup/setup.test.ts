@@ -128,6 +128,13 @@ test("starts the runs in the owner's maintenance windows", async () => {
   assert.equal(site.listSettings().at(-1), 'nightly: { schedule: ["sat 22:00"], stages: [guests, machines] }');
 });
 
+test("brings none of the owner's other machines into the schedule of the guests", async () => {
+  const own = 'windows: sat 22:00-02:00\nmachines: { nas: { kind: linux, vmid: 111, name: nas } }\n';
+  const site = await SetupSite.create([web, container('nas')], own);
+  await site.setUp(['y', 'n', '']);
+  assert.equal(site.listSettings().at(-1), 'nightly: { schedule: ["sat 22:00"], stages: [guests] }');
+});
+
 test('takes its answers from flags without a terminal, and assumes no consent', async () => {
   const site = await SetupSite.create(applications);
   const refused = await site.setUp(undefined, '--guests', 'yes');
