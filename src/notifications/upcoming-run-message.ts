@@ -135,7 +135,7 @@ export function buildUpcomingRunNotification(
     buildParagraph('important', `Patching on ${when} needs your approval`, [reason], adviseApproval(plan)),
     ...obstacles,
   ];
-  const order = describeOrder(plan, earlier);
+  const order = describeOrder(plan, approval?.admittedPlan ?? plan, earlier);
   if (isEmptyPlan(plan) && isLimitedByApproval(plan))
     return {
       ...base,
@@ -260,25 +260,29 @@ function listApprovalFacts(plan: Plan): readonly NoticeLine[] {
 function listBackupJobFacts({ backupJobs }: Plan): readonly NoticeLine[] {
   if (backupJobs === undefined) return [];
   const jobs = formatAllNames(backupJobs.map(formatBackupJob));
-  return [
-    [backupJobsLabel, jobs, buildParagraph('minor', `The run waits for your backup ${backupJobs.length === 1 ? 'job' : 'jobs'} ${jobs}`)],
-  ];
+  const headline =
+    backupJobs.length === 1
+      ? `Your backup job ${jobs} goes first if it is running or due`
+      : `Your backup jobs ${jobs} go first if they are running or due`;
+  return [[backupJobsLabel, jobs, buildParagraph('minor', headline)]];
 }
 
 function losesSecurityUpdate(plan: Plan): boolean {
   return listUpdatesLeftByApproval(plan).flatMap(listUnavailableUpdates).some(isSecurityUpdate);
 }
 
-function describeOrder(plan: Plan, earlierRuns: readonly RunState[]): NoticeLine {
+/** The paragraph leaves out the machines that the lines about reboots and downtime name. */
+function describeOrder(plan: Plan, admittedPlan: Plan, earlierRuns: readonly RunState[]): NoticeLine {
   const { nodePlans, machines = [], skippedMachines } = plan;
   const skipped = skippedMachines.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
   const order = [...nodePlans, ...machines].map(({ node }) => node);
-  const interrupted = estimateGuestDowntimes(plan, earlierRuns).map(({ title }) => title);
-  const isListed = interrupted.length === order.length && order.every((title) => interrupted.includes(title));
+  const named = [...listPlannedReboots(admittedPlan), ...estimateGuestDowntimes(admittedPlan, earlierRuns)].map(({ title }) => title);
+  const others = order.filter((title) => !named.includes(title));
+  const predicate = `${others.length < order.length ? 'also ' : ''}part of this run`;
   return [
     `${chooseNodeOrMachineLabel([...nodePlans, ...machines])}s`,
     `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
-    ...describeMachines('minor', isListed ? [] : order, 'is part of this run', 'are part of this run'),
+    ...describeMachines('minor', others, `is ${predicate}`, `are ${predicate}`),
   ];
 }
 
@@ -286,8 +290,12 @@ function formatAllNames(names: readonly string[]): string {
   return names.join(', ');
 }
 
+function listPlannedReboots(plan: Plan): readonly PlannedInterruption[] {
+  return listPlannedInterruptions(plan).filter(({ kind }) => kind !== 'guest');
+}
+
 function listInterruptionFacts(plan: Plan, missingDrivers: readonly Finding[], earlierRuns: readonly RunState[]): readonly NoticeLine[] {
-  const reboots = listPlannedInterruptions(plan).filter(({ kind }) => kind !== 'guest');
+  const reboots = listPlannedReboots(plan);
   const getCertainty = ({ title, certainty }: PlannedInterruption): PlannedInterruption['certainty'] =>
     missingDrivers.some(({ subject }) => subject === title) ? 'possible' : certainty;
   const listTitles = (wanted: PlannedInterruption['certainty']) =>

@@ -78,3 +78,23 @@ test('by default notifies root once, even with blockers, and sends no urgent ale
     assert.equal(isSilentNotification(one), true);
   }
 });
+
+function listHeadlines(upcoming: Plan): readonly string[] {
+  const run = { startsMs: beganAtMs, plan: upcoming, findings: [], earlier: [] };
+  return (buildUpcomingRunNotification({ cluster: 'homelab', host: 'pve1' }, 0, run).plain ?? []).map(({ headline }) => headline);
+}
+
+test('says that a machine is part of the run only if no other line names it', () => {
+  const listMembers = (upcoming: Plan): readonly string[] => listHeadlines(upcoming).filter((line) => line.includes('part of this run'));
+  assert.deepEqual(listMembers(coming), []);
+  const nodePlans = [...coming.nodePlans, track('pve1', { steps: [step('pve1', 'upgrade')], rebootReasons: [] })];
+  assert.deepEqual(listMembers({ ...coming, nodePlans }), ['pve1 is also part of this run']);
+});
+
+test('does not claim that the run waits for a backup job that may be over by then', () => {
+  const backupJobs = [{ id: 'nightly', schedule: '21:00', nextRunAtMs: 0, vmids: [200] }];
+  assert.deepEqual(
+    listHeadlines({ ...coming, backupJobs }).filter((line) => line.includes('backup job')),
+    ['Your backup job "21:00" goes first if it is running or due'],
+  );
+});
