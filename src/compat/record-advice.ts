@@ -4,7 +4,7 @@
  */
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import { formatDoubtAdvice } from '../model/records/open-problems.ts';
-import type { Fault, UnverifiedTurn } from '../model/records/turn-facts.ts';
+import type { Fault, UnfinishedWork, UnverifiedTurn } from '../model/records/turn-facts.ts';
 import { formatAdviceLine, toAdviceSteps } from '../model/text/advice-steps.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
@@ -30,14 +30,22 @@ export function distrustOldAdvice(record: MachineRecord): MachineRecord {
       ? fault
       : { ...fault, code: 'remark', cause: `${cause}; ${old}`, advice: toAdviceSteps(generic) };
   };
+  const unverified = record.unverified?.map(distrust);
   return {
     ...record,
     ...omitUndefined({
-      unverified: record.unverified?.map(distrust),
-      unfinished: record.unfinished?.map(distrust),
+      unverified,
+      unfinished: record.unfinished?.map((work) => markRecurrence(distrust(work), unverified)),
       repositoryFault: record.repositoryFault && distrustRepositoryName(record.repositoryFault),
     }),
   };
+}
+
+/** Those releases stored the causes of a turn as one text. If its failure recurs, one of the two texts may end with further notes. */
+function markRecurrence({ repeatsOldDamage: _earlier, ...work }: UnfinishedWork, turns: readonly UnverifiedTurn[] = []): UnfinishedWork {
+  const isRepeated = ({ brief, cause }: UnverifiedTurn): boolean =>
+    brief === undefined && (cause.startsWith(`${work.cause}; `) || work.cause.startsWith(`${cause}; `));
+  return turns.some(isRepeated) ? { ...work, repeatsOldDamage: true } : work;
 }
 
 function hasHarmlessAdvice({ cause, advice }: Fault, target: string): boolean {

@@ -330,3 +330,14 @@ test('a rollback heads a result before the guests that were only left unpatched'
   const plain = describeResult({ ...toRunState([began]), run: 'tonight' }, problems);
   assert.match(readLastMessage({ messages: [{ ...emptyResult, plain }] }).mail, /^mail was rolled back and works /);
 });
+
+test('a warning that begins with its verb follows the name of its machine', () => {
+  const warning = { subject: 'ct 101 (wiki)', headline: 'kept 1 configuration file', advice: '', atMs: 0, isPredicate: true } as const;
+  assert.match(readResult({ warnings: [warning], lastAtMs: 0 }).mail, /^wiki kept 1 configuration file/);
+});
+
+test('the evidence of a skipped reboot is not cut at a semicolon within a quotation', () => {
+  const symptoms = ['qm said (a; b; c)', 'another attempt would interrupt the other guests'];
+  const facts = { rebootObstacle: 'vm 140 failed to shut down', evidence: symptoms.join('; '), symptoms };
+  assert.match(readResult({}, { machine: 'pve1', summary: '', steps: [], facts }).mail, /said \(a, b, c\)\. Another attempt would/);
+});

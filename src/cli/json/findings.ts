@@ -128,6 +128,7 @@ export const warnings = list(
     isPlanChange: [flag, 'True if the run went on with other updates than it had planned, which needs no action.'],
     isDelay: [flag, 'True if a drain was slow. The advice holds only while the run waits for it.'],
     isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
+    isPredicate: internalField,
     isEarlierDamage: internalField,
     isAgentGivenUp: internalField,
     isStartedByReboot: internalField,

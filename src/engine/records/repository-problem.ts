@@ -54,6 +54,7 @@ function describeFaults(
   }
   const repositoryFault = failure && {
     cause: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
+    refreshError: failure.cause,
     advice: toAdviceSteps(describeRemedy(failure)),
     sinceMs: known?.repositoryFault?.sinceMs ?? nowMs,
   };

@@ -243,7 +243,7 @@ function describeTurn(
   const fault = { ...texts, ...facts, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
   const isRefreshFailure = hasRefreshFailed(record.title, state);
   const refreshError = (findNodeLimit(state, record.title) ?? notes[0])?.evidence;
-  const isRepositoryFault = (refreshError !== undefined && record.repositoryFault?.cause.includes(refreshError)) || undefined;
+  const isRepositoryFault = (refreshError !== undefined && refreshError === record.repositoryFault?.refreshError) || undefined;
   return {
     fault: isRefreshFailure ? { ...fault, isRefreshFailure, refreshError, ...omitUndefined({ isRepositoryFault }) } : fault,
     advised: copies.length === 0 ? record : { ...record, copies },

@@ -42,12 +42,13 @@ function wasVerifiedAfterFailure(title: string, state: RunState): boolean {
 }
 
 /** The obstacle matters to the owner, and the reasons for the reboot do not. */
-function describeSkippedReboot({ headline, evidence, stuckGuests = [] }: NodeLimit): TurnBrief {
+function describeSkippedReboot({ headline, headlines = [headline], evidence, symptoms, stuckGuests = [] }: NodeLimit): TurnBrief {
   return {
     headline: `its reboot was skipped, because ${headline}`,
-    rebootObstacle: headline,
+    rebootObstacle: headlines.join(', and '),
     ...omitUndefined({
       evidence: evidence || undefined,
+      symptoms,
       stuckVmids: stuckGuests.length === 0 ? undefined : stuckGuests.map(({ vmid }) => vmid),
     }),
   };

@@ -85,7 +85,12 @@ export const machineRecordSchema = z.object({
   ignoredShutdown: ignoredShutdownSchema.optional(),
   /** Set while "Start at boot" is off because a run has ended without restoring it. */
   autostartOff: faultSchema.optional(),
-  repositoryFault: faultSchema.optional(),
+  repositoryFault: faultSchema
+    .extend({
+      /** What the package manager has reported. Releases up to 0.9.0 did not store it. */
+      refreshError: z.string().optional(),
+    })
+    .optional(),
   /** Set while the machine reaches none of its repositories. */
   outage: faultSchema.optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),

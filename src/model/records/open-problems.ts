@@ -38,7 +38,7 @@ export interface MachineProblem {
   readonly facts?: ProblemFacts;
 }
 
-export interface ProblemFacts extends Partial<TurnBrief> {
+export interface ProblemFacts extends Partial<TurnBrief>, Pick<UnfinishedWork, 'repeatsOldDamage'> {
   readonly code?: string;
   /** What a dismissal has to name to cover the problem. */
   readonly causeIds?: readonly string[];
@@ -115,7 +115,7 @@ export function listOpenProblems(records: readonly MachineRecord[]): readonly Ma
     .sort((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind) || a.sinceMs - b.sinceMs);
 }
 
-type AnyFault = Fault & Partial<UnverifiedTurn>;
+type AnyFault = Fault & Partial<UnverifiedTurn> & Pick<UnfinishedWork, 'repeatsOldDamage'>;
 
 function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault[] {
   const { unfinished = [], worsening, repositoryFault, outage, ignoredShutdown, copies = [], isGone } = record;
@@ -223,6 +223,7 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
     ...fault.brief,
     ...omitUndefined({
       code: fault.code,
+      repeatsOldDamage: fault.repeatsOldDamage,
       state: findState(record, fault),
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
       savedUntilMs: saved?.retention?.untilMs,
@@ -260,8 +261,15 @@ export function omitRepeatedProblems(problems: readonly MachineProblem[]): reado
   return problems.filter((problem) => problem === problems.find((first) => isRepetition(problem, first)));
 }
 
-/** If the failure recurs, one of the two texts may end with further notes. */
-function isRepetition({ machine, kind, summary }: MachineProblem, first: MachineProblem): boolean {
-  const hasSameStart = summary.startsWith(`${first.summary}; `) || first.summary.startsWith(`${summary}; `);
-  return machine === first.machine && (summary === first.summary || (kind === 'failure' && first.kind === 'damage' && hasSameStart));
+function isRepetition(problem: MachineProblem, first: MachineProblem): boolean {
+  if (problem.machine !== first.machine) return false;
+  return problem.summary === first.summary || (problem.kind === 'failure' && first.kind === 'damage' && isRecurrence(problem, first));
+}
+
+/** A failure that recurs has the same first cause. It is news only if a rollback or a further failure has followed. */
+function isRecurrence({ facts: failure = {} }: MachineProblem, { facts: damage = {} }: MachineProblem): boolean {
+  if (failure.headline === undefined || damage.headline === undefined) return failure.repeatsOldDamage === true;
+  const hasSameCause = failure.headline === damage.headline && failure.evidence === damage.evidence;
+  const hasOwnRollback = failure.rollback !== undefined && failure.rollback.toMs !== damage.rollback?.toMs;
+  return hasSameCause && !hasOwnRollback && (failure.setback === undefined || failure.setback === damage.setback);
 }

@@ -307,6 +307,8 @@ export type RunEvent =
       readonly subject: string;
       readonly headline: string;
       readonly advice: RichText;
+      /** True if the headline begins with its verb, so that the subject's name completes it. */
+      readonly isPredicate?: true;
       /** The reason why a guest stays on its current node. */
       readonly stays?: string;
       /** What the administrator must do before starting that guest. It becomes part of the guest's temporary change. */

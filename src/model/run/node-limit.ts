@@ -17,6 +17,10 @@ export interface NodeLimit {
   readonly headline: string;
   readonly evidence: string;
   readonly advice: RichText;
+  /** The parts of `headline`, if there are several obstacles. */
+  readonly headlines?: readonly string[];
+  /** The parts of `evidence`, if it has several. */
+  readonly symptoms?: readonly string[];
   /** The checks that have found the obstacle. It is missing if only a step has shown it. */
   readonly checks?: readonly string[];
   /** True if the node waits for a regular start, because the obstacle is part of the set-up, or a retry would interrupt other guests. */

@@ -7,6 +7,7 @@ import { isRichText } from '../text/rich-text.ts';
 /** The fields that can quote another program. All others stay as they are, because a short password may be a part of a name or an id. */
 export const proseFields: ReadonlySet<string> = new Set([
   'headline',
+  'headlines',
   'evidence',
   'symptoms',
   'advice',

@@ -20,14 +20,7 @@ const staleMs = 6 * 3_600_000;
 
 export function describeStoppedGuests(state: RunState): readonly Paragraph[] {
   const [warning, other] = listWarningsOfSharedOutage(state);
-  const cause =
-    warning &&
-    buildParagraph(
-      'urgent',
-      '',
-      [nameSubject(warning.subject, warning.headline), other ? 'the same goes for the rest' : ''],
-      warning.advice,
-    );
+  const cause = warning && buildParagraph('urgent', '', [nameSubject(warning), other ? 'the same goes for the rest' : ''], warning.advice);
   return describeMachines('urgent', listStoppedTitles(state), 'is down', 'are down').map((lead) => ({ ...cause, ...lead }));
 }
 
@@ -99,10 +92,10 @@ export function describeWarnings(
       if (isDelay === true) return { ...buildParagraph('minor', `The guests of ${subject} were slow to leave or shut down`), machines };
       if (isPlanChange === true) return describeMachines('minor', machines, 'had other updates pending than planned, which is no fault');
       if (new Set(machines).size > 1) {
-        const predicate = `each have this warning: ${punctuate(isPredicate(headline) ? `it ${headline}` : headline)}`;
+        const predicate = `each have this warning: ${punctuate(beginsWithVerb(group[0]) ? `it ${headline}` : headline)}`;
         return describe(predicate, predicate, age);
       }
-      return { ...buildParagraph(level, nameSubject(subject, headline), age, steps), machines };
+      return { ...buildParagraph(level, nameSubject(group[0]), age, steps), machines };
     },
   );
 }
@@ -111,13 +104,15 @@ function offersRetry(advice: RichText = ''): boolean {
   return toAdviceSteps(advice).some(({ command = '' }) => command.startsWith('proxroll reject --lift '));
 }
 
-function isPredicate(clause: string): boolean {
-  return /^(did|got|has|is|may|remains|was) /.test(clause);
+/** A warning about a guest that stays away from its node always begins with its verb. */
+function beginsWithVerb({ isPredicate, stays }: RunState['warnings'][number]): boolean {
+  return isPredicate === true || stays !== undefined;
 }
 
-/** Some causes name their machine, some say "it", and others begin with their verb. */
-function nameSubject(subject: string, clause: string): string {
-  if (clause.startsWith(subject)) return clause;
-  if (isPredicate(clause)) return `${getShortName(subject)} ${clause}`;
-  return subject === 'cluster' || clause.includes(subject) ? capitalize(clause) : `On ${getShortName(subject)}, ${clause}`;
+/** Any other headline is a whole clause, which gets the machine's name unless it has it. */
+function nameSubject(warning: RunState['warnings'][number]): string {
+  const { subject, headline } = warning;
+  if (beginsWithVerb(warning)) return `${getShortName(subject)} ${headline}`;
+  if (headline.startsWith(subject)) return headline;
+  return subject === 'cluster' || headline.includes(subject) ? capitalize(headline) : `On ${getShortName(subject)}, ${headline}`;
 }

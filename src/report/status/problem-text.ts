@@ -39,7 +39,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
   const [condition, urgency] = judgeCondition(problem, grammar[0]);
   const { machine, kind, isUnwatched, facts = {} } = problem;
   const isSkippedReboot = kind === 'unpatched' && facts.rebootObstacle !== undefined;
-  const causes = isSkippedReboot ? (facts.evidence?.split('; ', maxEvidenceClauses).map(quote) ?? []) : [describeCause(problem)];
+  const causes = isSkippedReboot ? listObstacleEvidence(facts) : [describeCause(problem)];
   const clauses = [
     ...causes,
     facts.earlierDamage && `its earlier damage also remains (${quote(facts.earlierDamage)})`,
@@ -88,8 +88,7 @@ function judgeCondition(problem: MachineProblem, forms: Grammar): readonly [stri
       return [`may be broken after ${its} ${facts.rollback === undefined ? 'update' : 'rollback'}`, 'none'];
     case 'unpatched':
       // "Needs a restart" would invite the very reboot that the obstacle makes unsafe.
-      if (facts.rebootObstacle !== undefined)
-        return [`${was} not rebooted, because ${facts.rebootObstacle.replaceAll('; ', ', and ')}`, 'none'];
+      if (facts.rebootObstacle !== undefined) return [`${was} not rebooted, because ${facts.rebootObstacle}`, 'none'];
       return [
         facts.code === 'restart.due' || facts.code === 'restart.withheld' ? `still ${needs} a restart` : `${was} not patched`,
         'none',
@@ -153,8 +152,17 @@ function describeCause(problem: MachineProblem): string {
     : `the last check found that ${quote(presentSymptom ?? present ?? first)}`;
 }
 
+function listObstacleEvidence({ evidence = '', symptoms = [evidence] }: ProblemFacts): readonly string[] {
+  return symptoms.slice(0, maxEvidenceClauses).map(shorten);
+}
+
+/** Within a sentence, the clauses of the evidence become a list. */
 function quote(evidence: string): string {
-  return toSingleLine(omitFurtherFetchErrors(evidence).replaceAll('; ', ', '), maxEvidenceLength).replace(/,? \S{0,30}\u2026$/, '…');
+  return shorten(evidence.replaceAll('; ', ', '));
+}
+
+function shorten(evidence: string): string {
+  return toSingleLine(omitFurtherFetchErrors(evidence), maxEvidenceLength).replace(/,? \S{0,30}\u2026$/, '…');
 }
 
 function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowMs: number): string | undefined {
@@ -173,9 +181,13 @@ function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: Mach
   return setback ?? (isNews ? `the last check found that ${quote(evidence)}` : undefined);
 }
 
+export function formatDetailsCommand({ machine, vmid }: MachineProblem): string {
+  return `proxroll updates ${vmid ?? posixQuote(machine)}`;
+}
+
 function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceStep[] {
-  const { machine, vmid, kind, steps, facts = {} } = problem;
-  const showAll = `proxroll updates ${vmid ?? posixQuote(machine)}`;
+  const { vmid, kind, steps, facts = {} } = problem;
+  const showAll = formatDetailsCommand(problem);
   if (worksAfterRollback(problem) && facts.setback === undefined) {
     const keptUntil = facts.savedUntilMs === undefined ? undefined : formatPastTime(facts.savedUntilMs, nowMs);
     const retrieval =

@@ -99,6 +99,7 @@ export async function reportRejectedInstalls(
     type: 'warned',
     subject: node,
     headline: `got ${describeRejectedInstalls(found)} during its upgrade`,
+    isPredicate: true,
     advice: isNode ? nodeAdvice : manualDowngradeAdvice,
     isRejectedInstall: true,
   });

@@ -167,6 +167,7 @@ async function warnAboutKeptConffiles(
     type: 'warned',
     subject: node,
     headline: `kept ${pluralize(files.length, 'configuration file')} with local changes and saved the package's new version alongside: ${files.join(', ')}`,
+    isPredicate: true,
     advice: `compare the versions on ${node}, merge any changes you want and delete the extra copy`,
   });
 }

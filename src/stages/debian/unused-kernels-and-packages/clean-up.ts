@@ -144,7 +144,13 @@ async function cleanAptCache(node: string, context: RunContext): Promise<void> {
     await runCommandOrThrow(getHostShell(context, node), aptAutocleanCommand());
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
-    await context.record({ type: 'warned', subject: node, headline: `could not clean apt's download cache: ${error.message}`, advice: '' });
+    await context.record({
+      type: 'warned',
+      subject: node,
+      headline: `could not clean apt's download cache: ${error.message}`,
+      isPredicate: true,
+      advice: '',
+    });
   }
 }
 

@@ -135,7 +135,12 @@ export function closeChange(
   return { kind: 'journal', event: { type: 'change.reverted', change, ...details } };
 }
 
-export function warn(subject: string, headline: string, advice: RichText, flags: { readonly isDelay?: true } = {}): GuestAction {
+export function warn(
+  subject: string,
+  headline: string,
+  advice: RichText,
+  flags: { readonly isDelay?: true; readonly isPredicate?: true } = {},
+): GuestAction {
   return { kind: 'journal', event: { type: 'warned', subject, headline, advice, ...flags } };
 }
 

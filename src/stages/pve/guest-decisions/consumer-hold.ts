@@ -57,7 +57,7 @@ export function stopBootedConsumers(situation: Situation): GuestDecision | undef
     const headline = `is being shut down again, because ${guest.node} has booted and started it while ${formatGuestTitle(server)}, which has its disks, may still shut down`;
     return {
       actions: prepareRepeatedShutdown(guest, change.onBehalfOf ?? change.home, situation) ?? [
-        warn(formatGuestTitle(guest), headline, ''),
+        warn(formatGuestTitle(guest), headline, '', { isPredicate: true }),
         startOperation(guest, 'shutdown'),
       ],
     };

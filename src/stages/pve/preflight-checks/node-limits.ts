@@ -155,16 +155,19 @@ function isPartOfSetUp(blocker: Finding, cluster: ClusterState, config: RunConfi
   });
 }
 
-type Obstacle = Pick<NodeLimit, 'headline' | 'evidence' | 'advice' | 'checks'>;
+type Obstacle = Pick<NodeLimit, 'headline' | 'headlines' | 'evidence' | 'symptoms' | 'advice' | 'checks'>;
 
 export function summarizeBlockers(blockers: readonly Finding[]): Obstacle {
-  const join = (field: 'headline' | 'evidence'): string =>
-    [...new Set(blockers.map((blocker) => blocker[field]))].filter((text) => text !== '').join('; ');
+  const list = (field: 'headline' | 'evidence'): readonly string[] =>
+    [...new Set(blockers.map((blocker) => blocker[field]))].filter((text) => text !== '');
+  const [headlines, symptoms] = [list('headline'), list('evidence')];
   const remedies = blockers.map((one) => replaceInText(one.advice, (text) => text.replace(formatSkipNodeHint(one.subject), '')));
   const advice = listDistinctTexts(remedies).filter((text) => text !== '');
   return {
-    headline: join('headline'),
-    evidence: join('evidence'),
+    headline: headlines.join('; '),
+    evidence: symptoms.join('; '),
+    ...(headlines.length > 1 ? { headlines } : {}),
+    ...(symptoms.length > 1 ? { symptoms } : {}),
     advice: joinText(advice, '; '),
     checks: [...new Set(blockers.map(({ check }) => check))],
   };

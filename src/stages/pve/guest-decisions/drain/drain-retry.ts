@@ -40,8 +40,9 @@ export function delayDisruptiveDrain(
 ): NodeLimit {
   const stuck = listActiveGuests(cluster, node).filter((guest) => limit.stuckGuests?.some(({ vmid }) => vmid === guest.vmid));
   if (stuck.length === 0 || !wouldInterruptOthersFirst(node, stuck, cluster, config)) return limit;
-  const evidence = limit.evidence === '' ? delayReason : `${limit.evidence}; ${delayReason}`;
-  return { ...limit, evidence, notBeforeMs: runBeganAtMs + drainRetryDelayMs };
+  const symptoms = [limit.evidence, delayReason];
+  const evidence = limit.evidence === '' ? { evidence: delayReason } : { evidence: symptoms.join('; '), symptoms };
+  return { ...limit, ...evidence, notBeforeMs: runBeganAtMs + drainRetryDelayMs };
 }
 
 /** Lists the guests that are still as they were when the drain failed. */

@@ -169,7 +169,9 @@ function warnOfStoppingServer(consumer: GuestFacts, situation: Situation): reado
   if (server === undefined) return [];
   const title = formatGuestTitle(server);
   const advice = `shut this guest down until ${title} has stopped and is running again, unless you know that ${title} has ignored the request`;
-  return [warn(formatGuestTitle(consumer), `is running, but its disks are on ${title}, which may still shut down`, advice)];
+  return [
+    warn(formatGuestTitle(consumer), `is running, but its disks are on ${title}, which may still shut down`, advice, { isPredicate: true }),
+  ];
 }
 
 /** A shutdown can expire before the run has ever reported it as open, for example while a step waits for a restart. */
@@ -182,7 +184,9 @@ function warnOfExpiredShutdown(
   if (state.state !== 'stopping' || !state.wasDelivered || isReportedAsStopping(change)) return [];
   if (assessShutdown(guest, state, situation) !== 'expired') return [];
   const what = 'was asked to shut down and may still do so, but the run no longer waits for that';
-  return [warn(change.title, what, formatRevertCommand({ ...change, on: guest.node, askedAtMs: state.requestedAtMs }))];
+  return [
+    warn(change.title, what, formatRevertCommand({ ...change, on: guest.node, askedAtMs: state.requestedAtMs }), { isPredicate: true }),
+  ];
 }
 
 /** Only the result of the run's own job shows that a rollback has completed. A missing lock does not, because anybody can remove it. */

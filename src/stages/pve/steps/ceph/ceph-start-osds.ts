@@ -83,7 +83,13 @@ export async function tryStartingStoppedOsds(node: string, context: RunContext):
     if (change !== undefined) await controlCephUnits(getHostShell(context, node), 'start', listOsds(change));
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    await context.record({ type: 'warned', subject: node, headline: `could not start its OSDs again: ${error.message}`, advice: '' });
+    await context.record({
+      type: 'warned',
+      subject: node,
+      headline: `could not start its OSDs again: ${error.message}`,
+      isPredicate: true,
+      advice: '',
+    });
   }
 }
 
