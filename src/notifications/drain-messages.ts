@@ -24,17 +24,15 @@ export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus
     outcome: formatRunOutcome(state),
     text: `${capitalizeSentence(formatSuspendedRunsNotice(drain.node))}.`,
     code: 'node.drained',
-    plain: [
-      buildParagraph(
-        'important',
-        formatRunOutcome(state),
-        [formatSuspendedRunsNotice(drain.node), state.paused?.evidence ?? ''],
-        getNextStep(state, drain),
-      ),
-      ...describeGuests(drain),
-    ],
+    plain: describeDrainedNode(state, drain),
     facts: toNotificationFacts(['seen', state.paused?.evidence ?? ''], ...listMovedGuestFacts(drain), ['next', getNextStep(state, drain)]),
   };
+}
+
+export function describeDrainedNode(state: RunState, drain: DrainStatus): readonly Paragraph[] {
+  const details = [formatSuspendedRunsNotice(drain.node), state.paused?.evidence ?? ''];
+  const lead = buildParagraph('important', formatRunOutcome(state), details, getNextStep(state, drain));
+  return [{ ...lead, code: 'node.drained' }, ...describeGuests(drain)];
 }
 
 /** Builds the reminder that a node is still drained. If the timer has just tried to start a run, the reminder says why none started. */

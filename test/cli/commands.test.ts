@@ -480,7 +480,7 @@ const outcomes: readonly [outcome: RunCommandOutcome, exit: number, service: Reg
     { kind: 'paused', state: paused },
     4,
     /^<6>run 20261122-0400-3fa9 of homelab: paused/,
-    /^pve2 has not rejoined the cluster, so patching waits for you\./,
+    /^pve2 has not rejoined the cluster, so patching waits for you \[rejoin\.deadline\]\./,
   ],
   [
     { kind: 'busy', holder: 'run x on pve2' },
@@ -574,7 +574,13 @@ const statuses: readonly [obligation: string, actions: Partial<CliActions>, exit
     /^$/,
   ],
   ['of a finished run it must exit 0', stored(finished), 0, /^The last run ended at 04:06\. 2 nodes were patched\./m, /^$/],
-  ['of a paused run it must exit 4', stored(paused), 4, /paused since 2026-11-22 04:25/, /^$/],
+  [
+    'of a paused run it must exit 4',
+    stored(paused),
+    4,
+    /^A run is paused, and waits for you\.\n\npve2 has not rejoined [^;]* \[rejoin\.deadline\]\.\n[^;]*\n {4}proxroll resume\n[^;]* was paused at 04:25\.\n {2}It has not finished with pve2\. It has not begun with 1 node\./,
+    /^$/,
+  ],
   ['of a carried run it must exit 0', stored(running, true), 0, /running for 26 min 40 s/, /^$/],
   [
     'of a run that lost its carrier it must say so and exit 4',

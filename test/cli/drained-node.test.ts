@@ -31,7 +31,12 @@ async function readMetrics(program: SimulatedProgram, pattern: RegExp): Promise<
 
 test('status says since when the node is drained, where its guests are, and how to end that', async () => {
   const program = await createDrainedProgram();
-  const text = await runCommand(program, 'status', 4);
+  const short = await runCommand(program, 'status', 4);
+  assert.match(
+    short,
+    /proxroll undrain pve2 web was shut down\. db and mail were moved to other nodes\. pve2 has been drained since 04:0\d\./,
+  );
+  const text = await runCommand(program, 'status --verbose', 4);
   assert.match(text, /: pve2 has been drained since 2026-03-01 04:0\d /);
   assert.match(text, / moved vm 101 \(db\) to pve[13], vm 102 \(mail\) to pve[13] /);
   assert.match(text, /scheduled runs patch no node until pve2 is back in service next when your work is done: proxroll undrain pve2/);
@@ -216,7 +221,10 @@ test('treats an undrain that finds the node offline as a problem', async () => {
   const program = await createDrainedProgram();
   const messages = recordNotifications(program);
   powerOffDrainedNode(program);
-  assert.match(await runCommand(program, 'undrain pve2', 4), /Your action is needed what pve2 is offline.*scheduled runs patch no node/);
+  assert.match(
+    await runCommand(program, 'undrain pve2', 4),
+    /pve2 is not back in service yet\. Scheduled runs patch no node .* pve2 is offline.* waits for you/,
+  );
   await passHours(program, 24);
   await runCommand(program, 'updates --refresh');
   assert.deepEqual(messages.map(summarize), [

@@ -23,7 +23,7 @@ test('pauses at once for a container that neither starts on its patched node nor
   assert.equal(await program.runs(['run', '--service', 'pve3']), Exit.paused);
   const status = (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
   assert.match(status, /ct 113 \(media\) was stopped while moving back to its original node and now fails to start/);
-  assert.match(status, /it cannot go back to pve\d: it has a uid/);
+  assert.match(status, /It cannot go back to pve\d: it has a uid/);
   assert.match(status, /proxroll rollback pve3/);
   assert.match((await program.calls(['changes'])).out, /ct 113 \(media\) of pve3 is down on pve3/);
   const { out } = await program.calls(['rollback', 'pve3', '--yes']);

@@ -34,7 +34,7 @@ test('the pasted command of a hook runs with its variables', async (context) => 
   const script = join(folder, 'join-pool(1)');
   writeFileSync(script, '#!/bin/sh\nenv | grep ^PROXROLL_ | sort', { mode: 0o755 });
   const program = await pauseAtHook(['/usr/local/sbin/join-pool(1)']);
-  for (const command of ['loans', 'status', 'report --verbose']) {
+  for (const command of ['loans', 'status --verbose', 'report --verbose']) {
     const printed = await printNarrow(program, ...command.split(' '));
     assert.equal(printed.includes('proxroll resume'), command !== 'loans', command);
     const lines = printed.filter((line) => line.includes('PROXROLL_'));
@@ -57,7 +57,7 @@ test('the pasted command of a hook runs with its variables', async (context) => 
 
 test('a hook with arguments is named instead of printed, so no line runs it without them', async () => {
   const program = await pauseAtHook(['/usr/local/sbin/pool', 'add', 'kq7Zr2mw']);
-  for (const command of ['loans', 'status', 'report --verbose']) {
+  for (const command of ['loans', 'status --verbose', 'report --verbose']) {
     const printed = await printNarrow(program, ...command.split(' '));
     assert.match(printed.join(' '), /run the after command of hook load balancer, with the variables PROXROLL_/, command);
     assert.doesNotMatch(printed.join('\n'), /kq7Zr2mw|^PROXROLL_.* \/usr\/local\/sbin\/pool/m, command);

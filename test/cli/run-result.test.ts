@@ -52,3 +52,27 @@ test('a rolled-back guest that needs nothing from its owner does not count as ne
   const text = (await site.program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
   assert.match(text, /^1 machine was rolled back, and none needs attention\..* wiki was rolled back and works .* needs nothing from you/);
 });
+
+test('the short report of a rollback has the commands that open the saved state and remove that copy', async () => {
+  const site = await createSite('true');
+  site.breakAtNextUpgrade(101);
+  await runWiki(site);
+  const { out } = await site.program.calls(['report']);
+  assert.match(out, /\n\nYou can get back what was written to wiki before its rollback\.\n/);
+  assert.match(
+    out,
+    /\n {4}mount --mkdir .* \/mnt\/saved-101\/rootfs\n {2}When you have what you need:\n {4}umount \/mnt\/saved-101\/rootfs\n/,
+  );
+  await site.passNights(9);
+  assert.doesNotMatch((await site.program.calls(['report', '20260301-0400-a601'])).out, /saved-101/);
+});
+
+test('the details of a broken guest begin with the paragraph of its mail, and have no labels', async () => {
+  const site = await createSite('keep');
+  site.breakAtNextUpgrade(101);
+  await runWiki(site);
+  const [lead = '', steps = ''] = (await site.program.calls(['updates', 'wiki'])).out.split('\n\n');
+  assert.match(lead, /^wiki is down after its update \(guest 101, since 04:0\d\)\.\n[^]*:\n {4}proxroll rollback 101 --snapshot \S+$/);
+  assert.match(steps, /\n {4}proxroll rollback 101 --snapshot \S+\n {2}Or to do that by hand, run on pve1:\n {4}pct rollback 101 \S+\n/);
+  assert.doesNotMatch(`${lead}${steps}`, /seen:|next:|;/);
+});

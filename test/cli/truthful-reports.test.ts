@@ -63,7 +63,7 @@ test('no view says that a refused reboot has begun, or that an HA maintenance wh
   );
   const views = [program.log, JSON.stringify(messages), await read(program, 'status'), await read(program, 'changes')];
   for (const view of views) assert.doesNotMatch(view, /pve2: rebooting|pve2 is in HA maintenance/);
-  assert.match(await read(program, 'status'), /step pve2: checks before rebooting/);
+  assert.match(await read(program, 'status', '--verbose'), /step pve2: checks before rebooting/);
   assert.match(await read(program, 'report', '--verbose'), /pve2 is in HA maintenance \d\d:\d\d \d\d:\d\d, by somebody else/);
   await program.calls(['cancel']);
   const report = await read(program, 'report', '--verbose');

@@ -68,5 +68,5 @@ test('a fault during the moves that the HA manager has ordered pauses the run be
   const { world, read } = await createSite({ config: '' });
   world.log.listen(({ event }) => event.type === 'migration.started' && world.node('pve3').kernelErrors.push(hang));
   assert.match(await read('run --yes'), /The kernel of pve3 has logged new errors since its turn, so pve2 has to wait/);
-  assert.match(await read('status'), /pve2 paused.*packages unchanged.*the kernel of pve3 has logged new errors/);
+  assert.match(await read('status --verbose'), /pve2 paused.*packages unchanged.*the kernel of pve3 has logged new errors/);
 });

@@ -74,7 +74,7 @@ for (const release of readdirSync(folder)) {
       return { exit, out };
     };
     const [, paused = ''] = [...new Set(stored.flatMap(([path]) => /^runs\/([^/]+)/.exec(path)?.[1] ?? []))];
-    assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: paused since`, 'm'));
+    assert.match((await outputOf('status')).out, new RegExp(`\\[rejoin\\.kernel-error\\][^]*^Run ${paused} was paused at `, 'm'));
     assert.match((await outputOf('report', '--verbose')).out, /Your action is needed/);
     assert.match((await outputOf('history')).out, /finished .*\n.*paused \[rejoin\.kernel-error\]/);
     assert.match((await outputOf('history', 'verify')).out, /^\S+ {2}intact\n\S+ {2}intact\n$/);

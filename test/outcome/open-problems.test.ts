@@ -33,7 +33,7 @@ test('updates shows the problems in its table, and all steps for one machine', a
   );
   assert.match(out, /\(sonarr\) +needs repair[^]*\(docker\) +update failed[^]*\(adguard\) +up to date/);
   const { out: details } = await program.calls(['updates', 'sonarr']);
-  assert.match(details, /needs repair[^]*\n +proxroll rollback 200 --snapshot usb:/);
+  assert.match(details, /^sonarr is down[^]*\n +proxroll rollback 200 --snapshot usb:[^]*needs repair/);
   assert.doesNotMatch(details, /up to date|docker/);
   assert.match((await program.calls(['updates', 'docker', '--json'])).out, /"status": ?"open-problem"[^]*"kind": ?"failure"/);
 });

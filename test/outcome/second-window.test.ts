@@ -152,8 +152,12 @@ for (const ending of ['the second window', 'a cancellation'])
     program.config = buildConfig(buildSlowHook('before', 'nodes', 'pve2'), {}, { reboot: 'never' });
     await fireTimerAt(cluster, 5, 4);
     await checkViews(cluster, 'paused', { pve2: 'waiting', [web]: 'waiting', [db]: 'waiting' }, [web, db]);
-    for (const command of ['status', 'report'])
-      assert.match((await program.calls([command])).out, /ct 111 \(db\) +a restart is due, which it gets when pve2 is patched/, command);
+    for (const command of ['status --verbose', 'report'])
+      assert.match(
+        (await program.calls(command.split(' '))).out,
+        /ct 111 \(db\) +a restart is due, which it gets when pve2 is patched/,
+        command,
+      );
     program.world.node('pve1').files.set('/bin/slow', '#!/bin/sh\n');
     if (ending === 'a cancellation') {
       await program.calls(['cancel']);

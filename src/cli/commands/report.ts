@@ -3,7 +3,7 @@ import { renderHtmlReport } from '../../report/html/html-report.ts';
 import { formatJsonOutput } from '../../report/json-output.ts';
 import { formatRunReport } from '../../report/run-report/text-report.ts';
 import { formatShortRunReport } from '../../report/run-report/short-report.ts';
-import { buildReportMessage } from '../output/report-message.ts';
+import { describeReportedRun } from '../output/report-paragraphs.ts';
 import { buildRunReport, type RunReport } from '../../report/run-report/run-report.ts';
 import { writeFileNamedOnCommandLine } from '../options/file-arguments.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
@@ -67,9 +67,9 @@ export function addReportCommand(program: Command, session: CliSession): void {
       async function render(report: RunReport): Promise<string> {
         if (html) return renderHtmlReport(report);
         if (output !== undefined) return formatRunReport(report, { width: 110, colour: false });
-        const message = verbose ? undefined : buildReportMessage(state, await actions.readOpenProblems());
+        const paragraphs = verbose ? [] : describeReportedRun(state, await actions.readOpenProblems(), await actions.readMachineRecords());
         const options = session.textOptions();
-        return message === undefined ? formatRunReport(report, options) : formatShortRunReport(report, state, message, options);
+        return paragraphs.length === 0 ? formatRunReport(report, options) : formatShortRunReport(report, state, paragraphs, options);
       }
     });
 }

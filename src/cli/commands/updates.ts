@@ -11,7 +11,7 @@ import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
-import { formatOpenProblems } from '../../report/status/open-problems.ts';
+import { formatProblemDetails } from '../../report/updates/problem-details.ts';
 import { formatProblemList } from '../../report/status/problem-list.ts';
 import { hasAcceptableProblem } from '../../model/records/machine-record.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
@@ -66,7 +66,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
         session.print(
           name === undefined
             ? `${formatProblemList(problems, nowMs, options).join('\n\n')}\n\n`
-            : formatOpenProblems(problems, nowMs, options),
+            : `${formatProblemDetails(problems, nowMs, options)}\n\n`,
         );
         // A certificate or a network device has no row.
         if (name !== undefined && stored.known && stored.value.rows.length === 0) return;

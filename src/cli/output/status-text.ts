@@ -6,7 +6,7 @@ import type { QueryResult } from '../../model/query-result.ts';
 import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
 import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import { formatGuestHolds, formatHoldBlock, formatScheduleHolds } from '../../report/status/hold-status.ts';
-import { formatLastRunStartAttempt, type LastStartAttempt } from '../../report/status/last-start.ts';
+import type { LastStartAttempt } from '../../report/status/last-start.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
 import { formatScheduleNotes } from '../../report/status/schedule-notes.ts';
 import { formatScheduleStatus } from '../../report/status/schedules.ts';
@@ -19,8 +19,11 @@ import type { CliSession } from '../session.ts';
 import { describeLeftSnapshot, leftSnapshotAdvice, type LeftSnapshot } from '../../model/copies/copy-text.ts';
 import { rich } from '../../model/text/rich-text.ts';
 import { enableTimerCommand } from '../../config/schedule-checks.ts';
+import { formatParagraphs } from '../../report/terminal/paragraphs.ts';
+import { describeLastStart } from './last-start-paragraphs.ts';
+import { describePauseInStatus, isWaiting } from './pause-paragraphs.ts';
 
-export interface StatusFacts extends Omit<SiteStatus, 'notes'> {
+export interface StatusFacts extends Omit<SiteStatus, 'notes' | 'pause'> {
   readonly service: QueryResult<boolean>;
   readonly holds: readonly HoldStatus[];
   readonly lastStart: LastStartAttempt | undefined;
@@ -31,7 +34,7 @@ export interface StatusFacts extends Omit<SiteStatus, 'notes'> {
 }
 
 export function printShortStatus(session: CliSession, facts: StatusFacts): void {
-  const { problems, timer, nextRun } = facts;
+  const { problems, timer, run, nextRun } = facts;
   const [nowMs, options] = [session.environment.clock.now(), session.textOptions()];
   const warnings = nextRun?.warnings ?? (timer?.starts.length === 0 ? [describeTimerOff(enableTimerCommand)] : []);
   const notes = [
@@ -39,7 +42,8 @@ export function printShortStatus(session: CliSession, facts: StatusFacts): void 
     ...listShownSchedules(facts).flatMap((one) => formatScheduleNotes(one, hasNamedSchedule(facts), problems, nowMs, options.width)),
     ...warnings.flatMap((warning) => wrapText(warning, options.width)),
   ];
-  session.print(formatSiteStatus({ ...facts, notes }, nowMs, options));
+  const pause = run !== undefined && isWaiting(run) ? describePauseInStatus(run, nowMs) : [];
+  session.print(formatSiteStatus({ ...facts, notes, pause }, nowMs, options));
 }
 
 export function printVerboseStatus(session: CliSession, facts: StatusFacts): void {
@@ -69,7 +73,7 @@ function listCommonNotes(session: CliSession, facts: StatusFacts): readonly stri
     hasNamedSchedule(facts) && schedules.some(({ name }) => name === defaultScheduleName) && lastStart?.trigger === 'timer';
   return [
     ...(hasOnlyEndedFailures ? ['The failures of this run are no longer open.'] : []),
-    ...(lastStart === undefined || isStartOfSchedule ? [] : [formatLastRunStartAttempt(lastStart, options)]),
+    ...(lastStart === undefined || isStartOfSchedule ? [] : [formatParagraphs(describeLastStart(lastStart), options)]),
     ...holds.map((hold) => formatHoldBlock(hold, options)),
     ...schedules.flatMap((schedule) => formatScheduleHolds(schedule, session.environment.clock.now(), options)),
     ...(inventory.known ? formatGuestHolds(inventory.value.rows, session.environment.clock.now(), options) : []),

@@ -24,6 +24,8 @@ export type Statement = Readonly<z.infer<typeof statementSchema>>;
 
 export const paragraphSchema = statementSchema.extend({
   level: z.enum(paragraphLevels),
+  /** The code that `proxroll explain` takes. Only the terminal shows it. */
+  code: z.string().optional(),
   /** The titles of the machines that it is about. */
   machines: z.array(z.string()).readonly().optional(),
   /** True if it repeats what an earlier message has said. */

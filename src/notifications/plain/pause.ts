@@ -10,6 +10,7 @@ import { capitalize } from '../../model/text/sentences.ts';
 import { buildParagraph } from './sentences.ts';
 import { formatPastTime } from '../../report/status/past-times.ts';
 import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 
@@ -17,7 +18,8 @@ const maxChangeExamples = 2;
 
 /** @param awaitsLateNode - True if the timer continues the run once its node is back. */
 export function describePause(state: RunState, awaitsLateNode = false): readonly Paragraph[] {
-  const [cause, stopped] = [describeCause(state, awaitsLateNode), describeStoppedGuests(state)];
+  const [lead, ...rest] = describeCause(state, awaitsLateNode);
+  const [cause, stopped] = [[{ ...lead, ...omitUndefined({ code: state.paused?.code }) }, ...rest], describeStoppedGuests(state)];
   return [
     // A node that is down is the reason why its guests are.
     ...(state.paused?.code === 'reboot.deadline' ? [...cause, ...stopped] : [...stopped, ...cause]),
@@ -35,7 +37,7 @@ function describeChangesInPlace(state: RunState): readonly Paragraph[] {
   return [buildParagraph('important', headline, examples, rich`for the list, run: ${cmd`proxroll changes`}`)];
 }
 
-function describeCause({ paused, postponed }: RunState, awaitsLateNode: boolean): readonly Paragraph[] {
+function describeCause({ paused, postponed }: RunState, awaitsLateNode: boolean): readonly [Paragraph, ...Paragraph[]] {
   if (paused === undefined) return [buildParagraph('urgent', 'The run is paused, and waits for you')];
   const { code, headline, evidence, advice } = paused;
   if (describePauseWaitCondition(code) !== 'you')
@@ -92,11 +94,13 @@ export function describeBlockers(consequence: string, blockers: readonly Finding
   const rest = `${pluralize(blockers.length - maxBlockers, 'more problem is', 'more problems are')} in the way`;
   const check = rich`to see them all, run: ${cmd`proxroll check${formatScheduleOption(schedule)}`}`;
   return [
-    ...blockers
-      .slice(0, maxBlockers)
-      .map(({ headline, evidence, advice }, index) =>
-        buildParagraph('important', index === 0 ? `${consequence}, because ${headline}` : `Also, ${headline}`, [evidence], advice),
-      ),
+    ...blockers.slice(0, maxBlockers).map((blocker, index) => describeBlocker(consequence, blocker, index)),
     ...(blockers.length > maxBlockers ? [buildParagraph('important', rest, [], check)] : []),
   ];
+}
+
+/** Only the first of several blockers states their consequence. */
+export function describeBlocker(consequence: string, { check, headline, evidence, advice }: Finding, index: number): Paragraph {
+  const lead = index === 0 ? `${consequence}, because ${headline}` : `Also, ${headline}`;
+  return { ...buildParagraph('important', lead, [evidence], advice), code: check };
 }

@@ -94,8 +94,12 @@ export function formatRebootVerdict(obstacles: readonly Finding[]): string {
 }
 
 /** Prefixes the title with the finding's subject, unless the text already mentions it. */
-export function formatFindingTitle({ check, subject, headline }: Finding): string {
-  return `${subject === 'cluster' || headline.includes(subject) ? '' : `${subject}: `}${headline} [${check}]`;
+export function formatFindingTitle(finding: Finding): string {
+  return `${isSubjectEvident(finding) ? '' : `${finding.subject}: `}${finding.headline} [${finding.check}]`;
+}
+
+export function isSubjectEvident({ subject, headline }: Finding): boolean {
+  return subject === 'cluster' || headline.includes(subject);
 }
 
 function formatFinding(finding: Finding, similar: readonly Finding[], options: TextOutputOptions, colourize: TextColourizer): string {

@@ -1,36 +1,35 @@
 /** Formats the short report of a run: the sentences of its mail, and one line for each machine. */
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { summarizeCveResults } from '../../model/cves/run-results.ts';
-import { getHeadline, listMailBlocks } from '../../model/notifications/layout.ts';
-import type { NotificationMessage } from '../../model/notifications/message.ts';
+import type { Paragraph } from '../../model/notifications/paragraph.ts';
 import { hasStepRole } from '../../model/plan/step.ts';
 import { formatDuration, formatShortList, pluralize } from '../../model/text/format.ts';
-import { cmd, rich, type TextPart } from '../../model/text/rich-text.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 import { groupSimilarFindings, sortFindingsBySeverity, type TextOutputOptions } from '../plan/findings.ts';
 import { chooseNodeOrMachineLabel, formatUpToDateMachines, repairedGuestLabel } from '../status/results.ts';
+import { formatParagraphs } from '../terminal/paragraphs.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
-import { capitalizeSentence, formatTitledBlock, layOutParts, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
+import { capitalizeSentence, formatTitledBlock, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import type { NodeReport, RunReport } from './run-report.ts';
 import { listUnfinishedWorkInReport } from './sections.ts';
-import { formatReportOrigin, getReportColour } from './text-report.ts';
+import { formatReportOrigin } from './text-report.ts';
 
-/** @param message - The message about the run's end or pause. */
+/** @param paragraphs - What there is to say about the run's end or pause. */
 export function formatShortRunReport(
   report: RunReport,
   state: RunState,
-  message: NotificationMessage,
+  paragraphs: readonly Paragraph[],
   { width, colour }: TextOutputOptions,
 ): string {
   const colourize = createColourizer(colour);
   const explained = new Set([
-    ...(message.plain ?? []).flatMap(({ machines = [] }) => machines),
+    ...paragraphs.flatMap(({ machines = [] }) => machines),
     ...report.nodes.flatMap(({ node, endedAtMs }) => (endedAtMs === undefined ? node : [])),
   ]);
   const leftOut = listUnfinishedWorkInReport(report).filter(({ subject }) => !explained.has(subject));
   return [
-    ...wrapText(`${getHeadline(message)}.`, width).map((line) => colourize(getReportColour(report), line)),
-    ...formatMailBody(message, width),
+    formatParagraphs(paragraphs, { width, colour }),
     ...formatMachineTable(report, state, width),
     ...formatTitledBlock(
       colourize('bold', 'Not done'),
@@ -45,24 +44,6 @@ export function formatShortRunReport(
     ...wrapWithIndent('', rich`For every package, finding and step, run: ${cmd`proxroll report ${report.run} --verbose`}`, width),
     '',
   ].join('\n');
-}
-
-/** The block without a lead continues the headline. */
-function formatMailBody(message: NotificationMessage, width: number): readonly string[] {
-  return listMailBlocks(message).flatMap(({ lead, parts }) => [
-    ...(lead === '' ? [] : ['', ...wrapText(lead, width)]),
-    ...(parts.length === 0 ? [] : layOutParts('  ', joinProse(parts), width)),
-  ]);
-}
-
-function joinProse(parts: readonly TextPart[]): readonly TextPart[] {
-  const joined: TextPart[] = [];
-  for (const part of parts) {
-    const last = joined.at(-1);
-    if (part.kind === 'prose' && last?.kind === 'prose') joined[joined.length - 1] = { ...last, text: `${last.text} ${part.text}` };
-    else joined.push(part);
-  }
-  return joined;
 }
 
 function formatMachineTable({ nodes }: RunReport, state: RunState, width: number): readonly string[] {

@@ -52,7 +52,7 @@ export function formatRunReport(report: RunReport, options: TextOutputOptions): 
   ].join('\n');
 }
 
-export function getReportColour(report: RunReport): TerminalColour {
+function getReportColour(report: RunReport): TerminalColour {
   return ({ good: 'green', warn: 'yellow', bad: 'red' } as const)[getReportTone(report)];
 }
 

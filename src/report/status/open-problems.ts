@@ -1,4 +1,4 @@
-/** Describes the open problems in full, for `status --verbose` and `updates NAME`. */
+/** Describes the open problems in full, for `status --verbose`. */
 import { omitRepeatedProblems, formatProblemLabel, type MachineProblem } from '../../model/records/open-problems.ts';
 import { formatDuration, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
@@ -23,10 +23,14 @@ function toAdviceParts({ text, command }: AdviceStep): readonly TextPart[] {
   return [...(text === '' ? [] : [{ kind: 'prose', text: `${text}:` } as const]), { kind: 'command', text: command }];
 }
 
-function formatProblem(problem: MachineProblem, nowMs: number, width: number): readonly string[] {
-  const { machine, kind, summary, evidence, steps, isUnwatched, dismissal, sinceMs } = problem;
+export function listAllSteps({ kind, steps, isUnwatched }: MachineProblem): readonly AdviceStep[] {
   const needsRefresh = kind === 'damage' && isUnwatched !== true && steps.every(({ command }) => command !== refreshStep.command);
-  const advice = [...steps, ...(needsRefresh ? [refreshStep] : [])].flatMap(toAdviceParts);
+  return needsRefresh ? [...steps, refreshStep] : steps;
+}
+
+function formatProblem(problem: MachineProblem, nowMs: number, width: number): readonly string[] {
+  const { machine, summary, evidence, dismissal, sinceMs } = problem;
+  const advice = listAllSteps(problem).flatMap(toAdviceParts);
   return [
     ...wrapText(`Open problem of ${machine}: ${formatProblemLabel(problem)}, ${formatProblemAge(sinceMs, nowMs)}`, width),
     ...wrapWithIndent('  seen: ', summary, width),

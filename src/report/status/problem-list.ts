@@ -24,7 +24,7 @@ export function formatProblemList(
 ): readonly string[] {
   const colourize = createColourizer(colour);
   return groupProblems(problems, nowMs).map(({ first, others, headline, details, advice, urgency }) => {
-    const title = `${headline} (${first.vmid === undefined ? '' : `guest ${first.vmid}, `}since ${formatPastTime(first.sinceMs, nowMs)})`;
+    const title = formatProblemTitle(headline, first, nowMs);
     const sentences = [...details, ...(others.length === 0 ? [] : [`The same goes for ${formatList(others)}.`])];
     return [
       ...wrapText(title, width).map((line) => colourize(urgency === 'none' ? 'yellow' : 'red', line)),
@@ -32,6 +32,10 @@ export function formatProblemList(
       ...(advice.length === 0 ? [] : wrapWithIndent('  ', formatInstructionLine(advice), width)),
     ].join('\n');
   });
+}
+
+export function formatProblemTitle(headline: string, { vmid, sinceMs }: MachineProblem, nowMs: number): string {
+  return `${headline} (${vmid === undefined ? '' : `guest ${vmid}, `}since ${formatPastTime(sinceMs, nowMs)})`;
 }
 
 /** Machines whose paragraphs would read the same share one, unless they need a person. */

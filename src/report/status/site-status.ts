@@ -11,6 +11,8 @@ import type { TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
+import type { Paragraph } from '../../model/notifications/paragraph.ts';
+import { formatParagraphs } from '../terminal/paragraphs.ts';
 import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { capitalizeSentence, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatVerdict, judgeInventory, type SiteVerdict } from '../updates/verdict.ts';
@@ -28,6 +30,8 @@ export interface SiteStatus {
   readonly run: RunState | undefined;
   /** What the result of the last run says of it as a whole. The open problems say how single machines are now. */
   readonly runSummary: readonly string[];
+  /** It is empty unless the run is paused. */
+  readonly pause: readonly Paragraph[];
   readonly earlierRuns: readonly RunState[];
   readonly isStarting: boolean;
   /** The node of a drain whose journal is lost. */
@@ -49,7 +53,7 @@ const verdictColours: Readonly<Record<SiteVerdict['level'], TerminalColour>> = {
 };
 
 export function formatSiteStatus(site: SiteStatus, nowMs: number, options: TextOutputOptions): string {
-  const { inventory, problems, timer, run, earlierRuns, notes } = site;
+  const { inventory, problems, timer, run, pause, earlierRuns, notes } = site;
   const wrap = (text: RichText): readonly string[] => wrapText(text, options.width);
   const verdict = judgeInventory(inventory, problems, timer, nowMs);
   // The inventory is out of date while a run is unfinished.
@@ -59,7 +63,8 @@ export function formatSiteStatus(site: SiteStatus, nowMs: number, options: TextO
   return [
     wrap(headline).map((line) => createColourizer(options.colour)(colour, line)),
     ...formatProblemList(problems, nowMs, options).map((paragraph) => [paragraph]),
-    isUnfinished ? [formatRunStatus(run, nowMs, options, earlierRuns, problems).trimEnd()] : [],
+    pause.length === 0 ? [] : [formatParagraphs(pause, options)],
+    isUnfinished && pause.length === 0 ? [formatRunStatus(run, nowMs, options, earlierRuns, problems).trimEnd()] : [],
     [
       ...(activity === undefined
         ? [...listInventoryNotes(site, verdict, nowMs).flatMap(wrap), ...formatLastRun(site, nowMs, options.width)]

@@ -25,7 +25,7 @@ test('every view says what was dismissed, by whom and why', () =>
       /no reminder of this until its cause changes: - a security fix for sudo/,
     );
     assert.match(await print('updates'), /Nothing needs attention.*lacks security fixes, dismissed/);
-    assert.match(await print('updates 100'), /dismissed by root on 2026-04-07 12:00: vendor "certified"/);
+    assert.match(await print('updates 100'), /Dismissed by root on 2026-04-07 12:00: vendor "certified"/);
     const metrics = await print('metrics');
     assert.match(metrics, /proxroll_dismissed_timestamp_seconds\{[^}]*by="root",reason="vendor \\"certified\\""/);
     assert.match(metrics, /proxroll_exposed_since_timestamp_seconds\{[^}]*machine="ct 100 \(wiki\)"/);
@@ -72,7 +72,7 @@ test('the web UI dismisses only for an account that may stop the guest and delet
       /requires Sys/,
     );
     assert.deepEqual(await program.wishes(action, accounts['owner@pve'], 'owner@pve'), { said: 'Its reminders have stopped' });
-    assert.match(await print('updates 100'), /dismissed by owner@pve .*: see ticket 7/);
+    assert.match(await print('updates 100'), /Dismissed by owner@pve .*: see ticket 7/);
     assert.match(getPageText(await read('auditor@pve')), /Dismissed by owner@pve .*: see ticket 7/);
     assert.deepEqual(listActions(await read('owner@pve')), ['undo-dismissal']);
     assert.doesNotMatch(await read('owner@pve'), /sudo|ticket 7/);

@@ -39,7 +39,14 @@ test('drains a node and brings its guests back without running apt', async () =>
 
 test('status and report do not say that a drained node was paused', async () => {
   const program = await createDrainedProgram();
-  for (const command of ['status', 'report']) assert.match((await runCommand(program, command)).text, /began [\d :-]+, last event /);
+  const { text } = await runCommand(program, 'status');
+  assert.match(
+    text,
+    /pve2 is drained and safe to work on \[node\.drained\]\..* proxroll undrain pve2 .* pve2 has been drained since 04:00\./,
+  );
+  assert.doesNotMatch(text, /paused|;/);
+  for (const command of ['status --verbose', 'report'])
+    assert.match((await runCommand(program, command)).text, /began [\d :-]+, last event /);
 });
 
 test('changes nothing in a dry run', async () => {
@@ -131,7 +138,7 @@ test('ignores the options of an earlier drain when the timer starts a run', asyn
 test('gives the advice for a changed host key after a reinstallation', async () => {
   const program = await createDrainedProgram();
   program.world.node('pve2').login = 'host-key';
-  await assertCommand(program, 'undrain pve2', 4, /pvecm updatecerts then: proxroll undrain pve2/);
+  await assertCommand(program, 'undrain pve2', 4, /pvecm updatecerts Then: proxroll undrain pve2/);
 });
 
 test('accepts only a difference that the last undrain has shown', async () => {

@@ -64,7 +64,10 @@ test('leaves the paused run as it is if the plan has changed since it was confir
   const { text } = await call('rollback pve3', () => Object.assign(node, { pinnedKernel: good, defaultKernel: good, pinnedAtMs: 1_000 }));
   assert.doesNotMatch(text, /run is being ended/);
   assert.match(program.log, /the cluster has changed since plan \w+ was confirmed/);
-  assert.match((await call('status')).text, /paused since .* vm 102 \(db\) is away from pve2/);
+  assert.match(
+    (await call('status')).text,
+    /A run is paused, .* --accept pve3\/failed-kernel\/6\.17\.4-2-pve.* vm 102 \(db\) is away from pve2/,
+  );
   assert.doesNotMatch((await call('reject')).text, /6.17.4-2/);
 });
 

@@ -135,7 +135,7 @@ test('a cancellation reaches only the run that it means', async () => {
   await until(12);
   assert.equal((await type('status')).exit, 4);
   assert.match((await type('cancel 1999')).output, new RegExp(`give one of: ${paused}`));
-  assert.match((await type(`cancel ${paused}`)).output, new RegExp(`run ${paused} of .*: cancelled`));
+  assert.match((await type(`cancel ${paused}`)).output, new RegExp(`The run was cancelled\\.[^]*proxroll report ${paused}`));
 });
 
 test('guests are patched while a node is drained and off, and the node run follows its undrain', async () => {

@@ -90,7 +90,7 @@ class BrokenGuestInvariant {
       `${title} is broken, but status calls all machines up to date`,
     );
     assert.ok(
-      updates.out.includes(`Open problem of ${title}`) && !updates.out.includes(`${title} (${name}): up to date`),
+      updates.out.replaceAll(/\s+/g, ' ').includes(`(guest ${vmid}, since `) && !updates.out.includes(`${title} (${name}): up to date`),
       `${title} is broken, but updates says:\n${updates.out}`,
     );
     const series = this.program.figures.at(-1)?.text.split('\n') ?? [];
