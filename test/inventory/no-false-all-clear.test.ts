@@ -51,7 +51,7 @@ async function printCommand(inventory: Inventory, ...argv: readonly string[]): P
       readInventory: () => Promise.resolve(knownValue(inventory)),
       isServiceActive: () => Promise.resolve(false),
       readRuns: () => Promise.resolve([]),
-      explainPatching: () => Promise.resolve([]),
+      explainPatching: () => Promise.resolve({ known: false, why: 'the cluster cannot be read' }),
       holds: () => Promise.resolve([]),
       readLastStart: () => Promise.resolve(undefined),
       readSchedules: () => Promise.resolve(undefined),
