@@ -272,3 +272,14 @@ test('allows no warning before a fix is overdue, or once it is in use', async ()
   assert.deepEqual(await judgeWarnings('run', [2, 9, 16]), [noise, groundless]);
   assert.deepEqual(await judgeWarnings('run', [5, 12, 19, 26]), [noise, groundless]);
 });
+
+test('lets status fail for a receiver only after its first day', async () => {
+  const misses = await listMisses(({ conditions, statuses }) => {
+    conditions.push({ ...buildCondition('circumstance', 0, 4), preventsMessages: true });
+    for (const day of [0, 2, 7]) statuses.push({ atMs: toInstantMs(day, '18:00'), exit: 6, text: 'receiver phone', warnsOf: [] });
+  });
+  assert.deepEqual(misses, [
+    'healthy guests rolled back or reported as failed: day 0, Thu Mar 26 18:00: status reports a failed machine',
+    'healthy guests rolled back or reported as failed: day 7, Thu Apr 02 18:00: status reports a failed machine',
+  ]);
+});

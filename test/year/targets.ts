@@ -162,7 +162,10 @@ function isStartAllowed({ schedule, kind, atMs }: RunStart, { schedules, conditi
   });
 }
 
-/** `status` has a day to notice a repair. It may also fail until the window after an obstacle, and while a fix is over a week old. */
+/**
+ * `status` has a day to notice a repair. It may also fail until the window after an obstacle, while a fix is over a week old, and once a
+ * receiver has been down for a day.
+ */
 function listFalseAlarms({ rollbacks, messages, statuses, conditions, exposures }: Observations): readonly Occurrence[] {
   const faults = conditions.filter(({ kind, preventsUpdate }) => kind !== 'circumstance' || preventsUpdate !== undefined);
   // A guest that is offered a bad release is healthy, except on the night that it installs it.
@@ -184,6 +187,9 @@ function listFalseAlarms({ rollbacks, messages, statuses, conditions, exposures 
         exit === machineFailedExit && !faults.some((fault) => holdsAt(fault, atMs, (fault.kind === 'obstacle' ? 7 : 1) * dayMs)),
     )
     .filter(({ atMs }) => !exposures.some((fix) => holdsAt(fix, atMs) && atMs - fix.fromMs > 7 * dayMs))
+    .filter(
+      ({ atMs }) => !conditions.some((one) => one.preventsMessages === true && holdsAt(one, atMs, dayMs) && atMs - one.fromMs > dayMs),
+    )
     .map(({ atMs }) => ({ atMs, text: 'status reports a failed machine' }));
   return [...rollbacks.filter(({ wasHealthy }) => wasHealthy), ...reported, ...shown];
 }
