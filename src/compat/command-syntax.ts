@@ -47,7 +47,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   'proxmox-backup-manager': '_ _',
   'proxmox-boot-tool': 'clean|refresh|status|(?:format|init|kernel) _',
   proxroll: `(?:-c _ )?(?:${[
-    'approve|bundle|cancel|changes|check|demo|devices|explain|guests|help|history|key|loans|metrics|pause|plan|rehearse|report|resume|run|status',
+    'approve|bundle|cancel|changes|check|demo|devices|explain|guests|help|history|key|loans|metrics|pause|plan|rehearse|report|resume|run|setup|status',
     'reject|updates|why-not|(?:page|web) (?:on|off)|service (?:install|uninstall)|(?:config|dismiss|drain|hold|notify|rollback|trust|undrain|unhold) _',
   ].join('|')})`,
   'pve-network-interface-pinning': 'generate',

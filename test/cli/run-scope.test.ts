@@ -52,8 +52,10 @@ for (const [title, more] of [
   });
 
 test('a schedule whose guests are not selected gets the line for guests.patch', async () => {
-  const { out, err } = await (await open('')).calls(['plan', '--schedule', 'nightly']);
-  assert.match(`${out}${err}`.replaceAll(/\s+/g, ' '), /guests: \{ patch: \{ type:ct: \{ snapshot: if-possible/);
+  const program = await open('');
+  const { out, err } = await program.calls(['plan', '--schedule', 'nightly']);
+  assert.match(`${out}${err}`, /^ *proxroll updates 110$/m);
+  assert.match((await program.calls(['updates', '110'])).out.replaceAll(/\s+/g, ' '), /guests: .*patch: .*wiki.* snapshot: if-possible/);
 });
 
 test('the quorum device is not patched while its vote stands in for a node that is off', async () => {

@@ -39,7 +39,7 @@ const loggedAdvice = distinct(
 
 /** Every plain word that a command in the source contains. An English word in a command means that its end was not found. */
 const commandWords = toSet(
-  'cd clone warning',
+  'cd clone manual schedule warning yes',
   'agent ahosts all apply approve autoremove bundle cancel certificates changes check chrony clean clear config corosync create delnode',
   'delsnapshot demo deploy detail devices disable disabled dismiss do done drain dump edit enable err exec explain exporters format free fstrim generate',
   'get grep guests heal health help history hold ignored in info init install kernel key list loans logs lvmthin makestep mds metrics',

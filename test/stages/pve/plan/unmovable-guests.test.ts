@@ -31,7 +31,7 @@ test('advises the migrate policy only for a guest that can be migrated', () => {
     plan: buildClusterPlan(cluster, settings, []),
     findings: runPreflightChecks(cluster, settings, { when: 'start' }),
   };
-  const advice = ['web', 'nas'].map((name) => explainSkippedNodesAndGuests(name, checked, settings)?.at(-1)?.remedy);
+  const advice = ['101', '102'].map((vmid) => explainSkippedNodesAndGuests(vmid, checked, settings)?.at(-1)?.remedy);
   assert.deepEqual(advice, ['guests.policy.101: migrate', '']);
 });
 
