@@ -90,7 +90,7 @@ for (const release of readdirSync(folder)) {
     else {
       // The pause has stored pve4's kernel as failed, so pve1 boots it only if the operator accepts that.
       assert.equal(await service.runs(), Exit.paused);
-      assert.match((await outputOf('status')).out, /what {3}kernel 6\.17\.4-2-pve has failed on pve4, and pve1 would boot it/);
+      assert.match((await outputOf('status')).out, /^Kernel 6\.17\.4-2-pve has failed on pve4, and pve1 would boot it/m);
       await service.calls(['resume', '--accept', 'pve4/failed-kernel/6.17.4-2-pve']);
       assert.equal(await service.ends(), Exit.ok);
     }
