@@ -63,6 +63,7 @@ async function askAboutNodes(session: CliSession, survey: SiteSurvey, flags: Set
     if (flags.nodes === 'manual') throw createDecidedError(survey, 'has a schedule for the nodes', 'that schedule');
     return undefined;
   }
+  if (flags.nodes === 'schedule') printExplanation(session, explainNodes(survey));
   if (flags.nodes !== undefined) return flags.nodes === 'schedule';
   if (wasAnswered(answerKeys.nodes, survey)) return undefined;
   return askYesOrNo(session, explainNodes(survey), `Patch and reboot the ${nodes.length === 1 ? 'server' : 'nodes'} on a schedule?`);

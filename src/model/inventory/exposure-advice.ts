@@ -47,7 +47,7 @@ export function explainExposure(
   const adviseRun = (text: string, option = ''): RichText => adviseManualRun(text, cmd`proxroll run ${option}${target}`, pausedRuns);
   switch (cause) {
     case 'timer-off':
-      return ['the timer is off, so no run starts', rich`to start it: ${cmd`systemctl enable --now proxroll.timer`}`];
+      return ['the timer is off, so no run starts', rich`to start it: ${cmd`proxroll setup`}`];
     case 'no-refresh':
       return explainMissingRefresh(refreshError);
     case 'cluster-hold':

@@ -23,7 +23,7 @@ test('permits shutdowns and reboots for fixes only with a yes to the nodes, also
   assert.match(text, /reboots if an update or a security fix needs that\. Its guests are shut down meanwhile/);
   assert.doesNotMatch(text, /guests\.policy/);
   assert.deepEqual([exit, listPermissions(site)], [0, []]);
-  await site.setUp(undefined, '--nodes', 'schedule');
+  assert.match((await site.setUp(undefined, '--nodes', 'schedule')).text, /Its guests are shut down meanwhile/);
   assert.deepEqual(listPermissions(site), permissions);
 });
 

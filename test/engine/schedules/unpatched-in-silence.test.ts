@@ -30,7 +30,7 @@ test('a stopped timer is one message and an open problem, until the fixes are in
   const site = await install({ 110: wiki, 111: container('dns', 'pve1') });
   const startTimer = site.systemd.stopTimer();
   await site.until(18);
-  assert.match(site.readWarnings(), /systemctl enable --now proxroll\.timer/);
+  assert.match(site.readWarnings(), /proxroll setup/);
   assert.match((await site.type('metrics')).output, /machine="ct 110 \(wiki\)",kind="overdue"/);
   assert.match((await site.type('status --json')).output, /"kind": "overdue"/);
   startTimer();
