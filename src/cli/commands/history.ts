@@ -36,7 +36,7 @@ import { listRecordedUpdates } from '../../report/history/machine-updates.ts';
 import { buildPeriodReport, type PeriodReport, type RunUpdates } from '../../report/history/period-report.ts';
 import { formatPeriodReport } from '../../report/history/period-text.ts';
 import { periodReportOutput } from '../json/period-report.ts';
-import { listMeanings, nameNode, nameStoredMachine, type NamedMachine } from '../../engine/targets/machine-names.ts';
+import { findClosestName, listMeanings, nameNode, nameStoredMachine, type NamedMachine } from '../../engine/targets/machine-names.ts';
 import { requireMachine } from '../options/machine-argument.ts';
 
 interface HistoryOptions {
@@ -53,7 +53,7 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
   const history = program
     .command('history')
     .description("list or compare past runs, or a guest's updates")
-    .argument('[run]', 'a run (its id, the start or end of its id, or "latest"), or a machine: a node or a guest')
+    .argument('[run]', 'a run (its id, the start or end of its id, or "latest"), or a node, guest or other machine')
     .option('--since <date>', 'report on each machine and list the runs from this date on: 2026-10-01, 2026-10-01T06:00', parseSinceOption)
     .option('--until <date>', 'end the period with this date', parseUntilOption)
     .option('--all', 'also list the scheduled runs that changed nothing, as --json always does')
@@ -65,8 +65,10 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
       assertNoPeriod(options);
       const json = options.json === true;
       const machine = run === 'latest' || isRunId(run) ? undefined : await findRecordedMachine(session, run);
-      if (machine === undefined) return showRun(session, run, json);
-      await (machine.guest === undefined ? showNode(session, machine.name, json) : showGuest(session, machine.guest, json));
+      if (machine === undefined) return showRun(session, run, json).catch((error: unknown) => suggestMachine(session, run, error));
+      await (machine.guest === undefined
+        ? showNode(session, machine.name, json, machine.kind === 'machine')
+        : showGuest(session, machine.guest, json));
     });
   history
     .command('show')
@@ -98,7 +100,7 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
       const machine = await findRecordedMachine(session, node);
       // Scripts expect the format of a node's history here.
       if (machine?.guest !== undefined && !json) return showGuest(session, machine.guest, false);
-      await showNode(session, machine?.kind === 'node' ? machine.name : node, json);
+      await showNode(session, machine === undefined || machine.kind === 'guest' ? node : machine.name, json, machine?.kind === 'machine');
     });
   history
     .command('verify')
@@ -190,7 +192,18 @@ async function listRecordedMachines(session: CliSession): Promise<readonly Recor
       ? []
       : { ...nameStoredMachine(formatGuestTitle({ ...guest, name: guest.name ?? '' }), config), guest },
   );
-  return [...(await actions.listNodeNames()).map(nameNode), ...guests];
+  const others = Object.entries(config.machines).flatMap(([key, entry]) =>
+    entry.kind === 'unifi' || entry.vmid !== undefined ? [] : nameStoredMachine(key, config),
+  );
+  return [...(await actions.listNodeNames()).map(nameNode), ...guests, ...others];
+}
+
+/** Rethrows the error. If the word is no run but resembles a machine, the advice names that machine. */
+async function suggestMachine(session: CliSession, word: string, error: unknown): Promise<never> {
+  if (!(error instanceof CommandRefusedError) || error.code !== 'unknown-run' || word === 'latest' || isRunId(word)) throw error;
+  const closest = findClosestName(word, await listRecordedMachines(session));
+  if (closest === undefined) throw error;
+  throw new CommandRefusedError(`there is no run or machine ${word}`, '', `did you mean ${closest}?`, error.exit, error.code);
 }
 
 /** Returns `undefined` for an unknown word, which may still be a part of a run's id, or a node that has left the cluster. */
@@ -199,7 +212,7 @@ async function findRecordedMachine(session: CliSession, word: string): Promise<R
   return listMeanings(word, machines).length === 0 ? undefined : requireMachine(word, { machines });
 }
 
-async function showNode(session: CliSession, node: string, json: boolean): Promise<void> {
+async function showNode(session: CliSession, node: string, json: boolean, isConfigured: boolean): Promise<void> {
   const actions = await session.connectForRecords();
   const found = await actions.mapRuns((run) => {
     const states = run.kind === 'read' ? [run.state] : [];
@@ -208,14 +221,7 @@ async function showNode(session: CliSession, node: string, json: boolean): Promi
   });
   const entries = found.flatMap((run) => run.works).reverse();
   if (json) return session.printJson(nodeHistoryOutput, entries);
-  session.print(
-    formatNodePatchHistory(
-      node,
-      entries,
-      found.some(({ isKnown }) => isKnown),
-      session.textOptions(),
-    ),
-  );
+  session.print(formatNodePatchHistory(node, entries, isConfigured || found.some(({ isKnown }) => isKnown), session.textOptions()));
 }
 
 async function showGuest(session: CliSession, guest: GuestFingerprint, json: boolean): Promise<void> {

@@ -135,14 +135,18 @@ export function explainUnknownName(word: string, { machines, guestListError }: M
     return explainUnlistedGuests(shown, guestListError);
   const silent = machines.flatMap(({ name, node }) => (name === '' && selector?.kind === 'name' ? (node ?? []) : []));
   const silentNodes = [...new Set(silent)].sort(compareNamesNaturally);
-  const names = machines.flatMap(({ name, key }) => [name, key ?? '']).filter((name) => name !== '');
-  const closest = suggestion ?? findClosestMatch(word, [...new Set(names)]);
+  const closest = suggestion ?? findClosestName(word, machines);
   return {
     headline: `no node, guest or machine matches ${shown}`,
     evidence: silentNodes.length === 0 ? '' : `the names of the guests on ${formatList(silentNodes)} are unknown at the moment`,
     advice:
       closest === undefined ? rich`give a name or a VMID; to list the machines: ${cmd`proxroll updates`}` : `did you mean ${closest}?`,
   };
+}
+
+export function findClosestName(word: string, machines: readonly NamedMachine[]): string | undefined {
+  const names = machines.flatMap(({ name, key }) => [name, key ?? '']).filter((name) => name !== '');
+  return findClosestMatch(word, [...new Set(names)]);
 }
 
 export function explainUnlistedGuests(word: string, why: string): NameProblem {
