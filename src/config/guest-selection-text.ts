@@ -23,8 +23,11 @@ function formatEnrolmentAdvice(vmid: number): RichText {
   return rich`for the line that enrols this one: ${cmd`proxroll updates ${vmid}`}`;
 }
 
-export function explainForbiddenGuest(selector: string): Explanation {
-  const remedy = selector.startsWith('tag:') ? 'remove the tag from the guest' : 'change that entry to false';
+/** A group's entry is better changed to false, which still excludes its other guests, but only a more specific entry overrules that. */
+export function explainForbiddenGuest(config: SelectionConfig, guest: PatchCandidate, selector: string): Explanation {
+  const guests = { ...config.guests, patch: { ...config.guests.patch, [selector]: false } };
+  const edit = decideGuestSelection({ guests }, guest).kind === 'selected' ? 'change that entry to false' : 'remove that entry';
+  const remedy = selector.startsWith('tag:') ? 'remove the tag from the guest' : edit;
   return { why: `guests.patch.${selector} is set to never`, remedy, isExpected: true };
 }
 
@@ -44,8 +47,8 @@ export function explainUnselectedGuest(config: SelectionConfig, guest: PatchCand
   // No other entry overrules `never`, so advice about one would not work.
   const never = resolveGuestSetting(patch, guest, (entry) => parseExclusion(entry) === 'never' || undefined);
   if (never.kind === 'set') {
-    const { why, remedy } = explainForbiddenGuest(never.selector);
-    return { why, remedy: never.selector.startsWith('tag:') ? remedy : 'remove that entry' };
+    const { why, remedy } = explainForbiddenGuest(config, guest, never.selector);
+    return { why, remedy };
   }
   const entry = resolveGuestSetting(patch, guest, (one) => parseExclusion(one) === false || undefined);
   if (entry.kind !== 'set')

@@ -96,7 +96,7 @@ export function findSelectionProblem(guest: GuestFacts, config: SelectionConfig)
   const selection = decideGuestSelection(config, guest);
   if (selection.kind === 'unknown')
     return { why: `cannot tell whether guests.patch.${selection.selector} applies to the guest`, remedy: fixAndCheck };
-  if (selection.kind === 'forbidden') return explainForbiddenGuest(selection.selector);
+  if (selection.kind === 'forbidden') return explainForbiddenGuest(config, guest, selection.selector);
   const conflict = findPatchConflict(config, guest);
   if (conflict !== undefined) return describePatchConflict(conflict, guest, config);
   const [use] = selection.kind === 'selected' ? listPlaceholderUses(resolveGuestPatchSettings(config, guest).update) : [];
