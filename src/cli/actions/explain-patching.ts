@@ -6,14 +6,16 @@ import { collectInventory } from '../../inventory/refresh.ts';
 import { addSkipReason } from '../../inventory/targets.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { InventoryRow } from '../../model/inventory/inventory.ts';
-import type { PatchOutlook } from '../../model/inventory/patch-outlook.ts';
+import type { PatchOutlook, RefusedStart } from '../../model/inventory/patch-outlook.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { wouldAddGuest } from '../config-suggest/guest-groups.ts';
 import { suggestGuestLines } from '../config-suggest/suggest-config.ts';
-import type { Finding } from '../../model/run/finding.ts';
+import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
+import { readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
+import { applyTargets } from '../../engine/targets/limit-runtime.ts';
 
 export interface PatchingExplanation {
   readonly list: MachineList;
@@ -32,9 +34,37 @@ export async function explainPatching(word: string, runtime: Runtime, checkNodes
   const only = meanings.map(({ title }) => title);
   const { inventory } = await collectInventory(runtime, cluster, { fetchLists: false, only, skipsOthers: true });
   const rows = inventory.rows.filter(({ title }) => only.includes(title));
-  const explain = async (row: InventoryRow) =>
-    row.kind === 'node' ? explainNode(row, cluster, (await checkNodes(runtime)).findings) : explainMachine(row, cluster, runtime);
+  const refusals = await listRefusedStarts(runtime);
+  const explain = async (row: InventoryRow): Promise<PatchOutlook> => ({
+    ...(row.kind === 'node'
+      ? await explainNode(row, cluster, (await checkNodes(runtime)).findings)
+      : await explainMachine(row, cluster, runtime)),
+    ...omitUndefined({
+      blocker: findConfigBlocker(row, cluster, runtime),
+      refusedStart: refusals.find(({ schedule }) => row.enrolled && (row.schedules?.includes(schedule) ?? true)),
+    }),
+  });
   return { list, outlooks: await Promise.all(rows.map(explain)) };
+}
+
+/** The newest comes first. The state of the service does not matter, because a refusal is final. */
+async function listRefusedStarts(runtime: Runtime): Promise<readonly RefusedStart[]> {
+  return (await readScheduleStatuses(runtime, { isTimerOn: false, isServiceActive: true }))
+    .flatMap(({ name: schedule, notStarted }) => {
+      const finding = notStarted?.findings[0];
+      return notStarted?.state === 'refused' && finding !== undefined ? { schedule, atMs: notStarted.atMs, finding } : [];
+    })
+    .sort((a, b) => b.atMs - a.atMs);
+}
+
+/** What blocks a run of this guest alone also blocks every run that includes it. A node's blockers are already its reason to be skipped. */
+function findConfigBlocker({ vmid, enrolled }: InventoryRow, cluster: ClusterState, runtime: Runtime): Finding | undefined {
+  if (vmid === undefined || !enrolled) return undefined;
+  const limited = applyTargets(runtime, [`${vmid}`], [], cluster);
+  if ('headline' in limited) return undefined;
+  return limited.stages.nodes
+    .check(cluster, limited.config, { only: [] })
+    .find((finding) => finding.check === 'config-names' && isBlockingFinding(finding));
 }
 
 async function explainNode(row: InventoryRow, cluster: ClusterState, findings: readonly Finding[]): Promise<PatchOutlook> {

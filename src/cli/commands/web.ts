@@ -3,6 +3,7 @@ import type { WebUiStatus } from '../interfaces.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import { hasJsonOption } from '../options/options.ts';
 import { handleWebUiActionRequest } from '../actions/web-ui/page-actions.ts';
+import { readScheduleForecasts } from '../service/timer-outlook.ts';
 import type { CliSession } from '../session.ts';
 import { toStored, webUiResultLayout } from '../../model/stored-names.ts';
 import { webUiOutput } from '../json/setup.ts';
@@ -53,12 +54,7 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
     .description('save the state of the schedules for dashboards (used by proxroll-page-status.service)')
     .action(async () => {
       const actions = await session.connectWithoutSecrets();
-      const statuses = (await actions.readSchedules({ includesOnlySchedule: true })) ?? [];
-      const schedules = await Promise.all(
-        statuses.map(async (status) =>
-          status.isOnHold === true ? { ...status, startAfterHoldMs: (await actions.readNextAttempt(status.name))?.atMs } : status,
-        ),
-      );
+      const schedules = await readScheduleForecasts(actions);
       const problems = await actions.readOpenProblems();
       const hasOrphanedDrain = (await findOrphanedDrain(session, actions)) !== undefined;
       await actions.saveScheduleSummary(summarizeSchedules(schedules, problems, hasOrphanedDrain, session.environment.clock.now()));

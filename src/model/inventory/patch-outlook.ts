@@ -1,5 +1,6 @@
 /** What the configuration and the cluster say about one machine now, which may be newer than the stored inventory. */
 import { omitUndefined } from '../omit-undefined.ts';
+import type { Finding } from '../run/finding.ts';
 import type { RichText } from '../text/rich-text.ts';
 import { getInventoryRowId, type InventoryRow } from './inventory.ts';
 
@@ -11,6 +12,16 @@ export interface PatchOutlook {
   readonly enrolment?:
     | { readonly kind: 'possible'; readonly lines: readonly string[] }
     | { readonly kind: 'impossible'; readonly why: string; readonly remedy?: RichText };
+  /** A fault of the configuration for which every run that includes the guest is refused. */
+  readonly blocker?: Finding;
+  /** It is set if the last start of one of the machine's schedules was refused. */
+  readonly refusedStart?: RefusedStart;
+}
+
+export interface RefusedStart {
+  readonly schedule: string;
+  readonly atMs: number;
+  readonly finding: Finding;
 }
 
 /** Keeps the stored packages, so that they agree with every other view, and takes from the present whether a run would install them. */

@@ -10,6 +10,8 @@ const comingStartSchema = z.object({
   atMs: z.number(),
   /** What has to end or happen for a run to begin then. */
   obstacle: z.enum(['approval', 'hold', 'unfinished-run', 'configuration']).optional(),
+  /** The first start after the hold that skips this one, if that hold has an end. */
+  afterHoldMs: z.number().optional(),
 });
 
 export const timerOutlookSchema = z.object({
@@ -21,17 +23,28 @@ export const timerOutlookSchema = z.object({
 export type ComingStart = Readonly<z.infer<typeof comingStartSchema>>;
 export type TimerOutlook = Readonly<z.infer<typeof timerOutlookSchema>>;
 
-export function buildTimerOutlook(schedules: readonly ScheduleStatus[], problems: readonly MachineProblem[], nowMs: number): TimerOutlook {
+export interface ForecastSchedule extends ScheduleStatus {
+  /** The first start after the hold that skips the next one. */
+  readonly startAfterHoldMs?: number | undefined;
+}
+
+export function buildTimerOutlook(
+  schedules: readonly ForecastSchedule[],
+  problems: readonly MachineProblem[],
+  nowMs: number,
+): TimerOutlook {
   return {
     starts: schedules.flatMap((schedule) => findComingStart(schedule) ?? []).sort((a, b) => a.atMs - b.atMs),
     failingSchedules: schedules.filter((schedule) => isScheduleFailing(schedule, problems.filter(needsOwner), nowMs)).length,
   };
 }
 
-function findComingStart(status: ScheduleStatus): ComingStart | undefined {
-  const { name: schedule, resumesAtMs, nextRunAtMs } = status;
+function findComingStart(status: ForecastSchedule): ComingStart | undefined {
+  const { name: schedule, resumesAtMs, nextRunAtMs, startAfterHoldMs: afterHoldMs } = status;
   if (resumesAtMs !== undefined) return { schedule, atMs: resumesAtMs };
-  return nextRunAtMs === undefined ? undefined : { schedule, atMs: nextRunAtMs, ...omitUndefined({ obstacle: findObstacle(status) }) };
+  return nextRunAtMs === undefined
+    ? undefined
+    : { schedule, atMs: nextRunAtMs, ...omitUndefined({ obstacle: findObstacle(status), afterHoldMs }) };
 }
 
 function findObstacle({ blockers, missesWindow, heldUpBy, isOnHold, requiresApproval, approval }: ScheduleStatus): ComingStart['obstacle'] {

@@ -1,7 +1,7 @@
 /** Formats one machine's packages. */
 import { formatScheduleNames } from '../../model/schedules/schedule-status.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
-import { isUnscheduled, updateClasses, type InventoryRow, type PendingUpdate } from '../../model/inventory/inventory.ts';
+import { isUnscheduled, updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
 import { findFixSourceAdvice, type AssessedRow } from '../../model/inventory/status.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
@@ -20,7 +20,8 @@ import { listStatusLabels } from '../../model/inventory/machine-summary.ts';
 import { listExposures } from '../../model/inventory/exposure.ts';
 import { describeExposure } from '../../model/inventory/exposure-text.ts';
 import type { PatchOutlook } from '../../model/inventory/patch-outlook.ts';
-import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
+import type { TimerOutlook } from '../../model/schedules/timer-outlook.ts';
+import { describeNextStart, describeRefusedStart } from './next-start.ts';
 import { formatEnrolmentLines } from '../plan/pending-updates.ts';
 import { formatPackageHoldAdvice } from '../../model/inventory/exposure-advice.ts';
 
@@ -77,6 +78,9 @@ function listFacts(
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
   const restartNote = advice === undefined ? '' : rich`, but does not restart it for this; next: ${advice}`;
   const included = isUnscheduled(row) ? 'no schedule patches it' : rich`includes it${by}${restartNote}`;
+  const { blocker, refusedStart } = skipReason === undefined ? (outlook ?? {}) : {};
+  const nextRun = blocker === undefined ? included : `cannot start, because ${blocker.headline}`;
+  const isDue = timer !== undefined && row.enrolled && row.exclusion === undefined && !isUnscheduled(row) && blocker === undefined;
   return [
     ['release', release?.name ?? 'unknown'],
     [
@@ -102,13 +106,15 @@ function listFacts(
     ['last patched', lastPatchedAtMs === undefined ? 'no successful update on record' : formatDateTime(lastPatchedAtMs)],
     ['maintenance', drainedSinceMs === undefined ? '' : formatDrainNote(row.name, drainedSinceMs)],
     ['selected by', outlook?.selectedBy ?? ''],
-    ['next run', skipReason === undefined ? included : rich`skips it: ${skipReason.why}`],
-    ['due', timer === undefined || !row.enrolled || row.exclusion !== undefined || isUnscheduled(row) ? '' : describeNextStart(row, timer)],
+    ['next run', skipReason === undefined ? nextRun : rich`skips it: ${skipReason.why}`],
+    ['seen', blocker?.evidence ?? ''],
+    ['due', isDue ? describeNextStart(row, timer) : ''],
+    ['last start', refusedStart === undefined || blocker !== undefined ? '' : describeRefusedStart(row, refusedStart)],
     ['obstacle', obstacle?.why ?? ''],
     ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
     ['fix', isOutOfSupport ? '' : (findFixSourceAdvice(row, whyUnknown) ?? '')],
     ['fix', worsening === undefined ? '' : formatWorseningAdvice(row.name)],
-    ['fix', obstacle?.remedy ?? ''],
+    ['fix', obstacle?.remedy ?? blocker?.advice ?? ''],
     [
       'fix',
       skipReason === undefined || enrolment !== undefined || isNoteReported(problems, row.title, skipReason.why)
@@ -116,20 +122,6 @@ function listFacts(
         : (skipReason.fix ?? ''),
     ],
   ];
-}
-
-const startConditions: Readonly<Record<NonNullable<ComingStart['obstacle']>, string>> = {
-  approval: 'if its plan is approved by then',
-  hold: 'but it is on hold then',
-  'unfinished-run': 'if the unfinished run has ended by then',
-  configuration: 'but the configuration does not let it start',
-};
-
-function describeNextStart({ schedules }: InventoryRow, { starts }: TimerOutlook): string {
-  const start = starts.find(({ schedule }) => schedules?.includes(schedule) ?? true);
-  if (start === undefined) return starts.length === 0 ? 'only when you start a run, because the timer starts none' : '';
-  const condition = start.obstacle === undefined ? '' : `, ${startConditions[start.obstacle]}`;
-  return `${formatDateTime(start.atMs)}${schedules === undefined ? '' : ` (${start.schedule})`}${condition}`;
 }
 
 function describeWithholding({ name, to, withheld }: PendingUpdate): readonly (readonly [string, string])[] {

@@ -5,9 +5,8 @@
 import { z } from 'zod';
 import { readJsonFile } from '../../engine/state-files/json-file.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
-import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import { ignoreFileError, type StateStore } from '../../ports/store.ts';
-import { buildTimerOutlook, timerOutlookSchema } from '../../model/schedules/timer-outlook.ts';
+import { buildTimerOutlook, timerOutlookSchema, type ForecastSchedule } from '../../model/schedules/timer-outlook.ts';
 
 const path = 'inventory/schedules.json';
 const maxAgeMs = 60 * 60_000;
@@ -24,13 +23,8 @@ const summarySchema = z.object({
 
 export type ScheduleSummary = Readonly<z.infer<typeof summarySchema>>;
 
-interface SummarizedSchedule extends ScheduleStatus {
-  /** The first start after the hold that skips the next one. */
-  readonly startAfterHoldMs?: number | undefined;
-}
-
 export function summarizeSchedules(
-  schedules: readonly SummarizedSchedule[],
+  schedules: readonly ForecastSchedule[],
   problems: readonly MachineProblem[],
   hasOrphanedDrain: boolean,
   nowMs: number,
@@ -43,7 +37,7 @@ export function summarizeSchedules(
   };
 }
 
-function findNextWorkMs(schedule: SummarizedSchedule): number | undefined {
+function findNextWorkMs(schedule: ForecastSchedule): number | undefined {
   const { resumesAtMs, nextRunAtMs, isOnHold, startAfterHoldMs, missesWindow, heldUpBy, blockers } = schedule;
   if (resumesAtMs !== undefined || heldUpBy !== undefined || blockers !== undefined) return resumesAtMs;
   if (isOnHold === true) return startAfterHoldMs;
