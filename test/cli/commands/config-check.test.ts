@@ -113,6 +113,12 @@ test('an empty group is only a note if it looks like no typo and its schedule ha
   assert.deepEqual(exits, [0, 2, 2]);
 });
 
+test('refuses all as the target of a schedule', async () => {
+  const { exit, lines } = await checked('schedules.again: { schedule: daily 03:00, targets: [all] }', cluster);
+  assert.match(lines.join('\n'), /schedules\.again\.targets: the target all is ambiguous/);
+  assert.equal(exit, 2);
+});
+
 test('reports each unusable target of a schedule with its line, and a schedule that misses its own windows', async () => {
   const text = `guests: { patch: { 110: dns1 } }
 windows: daily 02:00-05:00
