@@ -212,7 +212,7 @@ export interface CliActions {
   /** Returns `undefined` if the configuration has no named schedules, unless its only schedule is asked for and in use. */
   readSchedules(options?: { readonly includesOnlySchedule?: boolean }): Promise<readonly ScheduleStatus[] | undefined>;
   /** Returns when the timer next tries this schedule, if that is known. */
-  readNextAttempt(schedule: string): Promise<NextAttempt | undefined>;
+  readNextAttempt(schedule: string, notBeforeMs?: number): Promise<NextAttempt | undefined>;
   /** Has the service report a start that was lost, and arrange its retry. */
   watchForLostStarts(): Promise<void>;
   wasRunAnnounced(schedule: string, startsMs: number, isRetry?: boolean): Promise<boolean>;
@@ -352,8 +352,10 @@ export interface CliActions {
    * @throws CommandRefusedError if the node does not exist.
    */
   unhold(node: string | undefined): Promise<void>;
-  /** Adds a hold to a schedule, or releases all that it has. */
+  /** Adds a hold to a schedule, or releases the one in force or else all planned ones. */
   changeScheduleHold(name: string, change: ScheduleHold | 'release'): Promise<ReturnType<typeof changeScheduleHolds>>;
+  /** Lists the machines that runs would patch now, each with the named schedules that include it. */
+  listScheduledMachines(): Promise<QueryResult<readonly { readonly title: string; readonly schedules: readonly string[] }[]>>;
   /** @throws CommandRefusedError if the list is damaged or cannot be read. */
   listRejections(): Promise<readonly Rejection[]>;
   /**

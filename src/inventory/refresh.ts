@@ -111,17 +111,7 @@ export async function collectInventory(
       : [...previousRows.values()].flatMap((row) => (row.kind === 'guest' ? { ...row, readError: guestListError } : []));
   const watched = listNodeVerdicts(cluster, runtime.config);
   const schedules = listUpgradingSchedules(runtime.config, cluster);
-  const addSchedules = (row: InventoryRow): InventoryRow => {
-    if (schedules === undefined || !row.enrolled) return row;
-    const suitable = schedules.filter(
-      ({ isSecurityOnly }) => !isSecurityOnly || (row.reading?.isCommandOnly ?? row.reading?.marksNoFixes) !== true,
-    );
-    const including = suitable.filter(({ nodes, includesMachine }) =>
-      row.kind === 'node' ? nodes.includes(row.name) : includesMachine(getInventoryRowStage(row, runtime), row.title),
-    );
-    return { ...row, schedules: including.map(({ name }) => name) };
-  };
-  const rows = [...inspected.map(({ row }) => addSchedules(addWorseningToRow(row, watched))), ...unlistedGuests];
+  const rows = [...inspected.map(({ row }) => addSchedules(addWorseningToRow(row, watched), schedules, runtime)), ...unlistedGuests];
   const nowMs = clock.now();
   return {
     inventory: {
@@ -147,6 +137,22 @@ function findReinstalls(previous: InventoryRow, { plan, beganAtMs }: RunState, n
 export function getInventoryRowStage({ kind, vmid }: InventoryRow, { config }: Pick<Runtime, 'config'>): string {
   if (kind === 'node') return 'pve';
   return vmid === undefined || findMachineConfigByVmid(config, vmid) !== undefined ? 'machines' : 'guests';
+}
+
+/** Adds the schedules that install the machine's updates. */
+export function addSchedules(
+  row: InventoryRow,
+  schedules: ReturnType<typeof listUpgradingSchedules>,
+  runtime: Pick<Runtime, 'config'>,
+): InventoryRow {
+  if (schedules === undefined || !row.enrolled) return row;
+  const suitable = schedules.filter(
+    ({ isSecurityOnly }) => !isSecurityOnly || (row.reading?.isCommandOnly ?? row.reading?.marksNoFixes) !== true,
+  );
+  const including = suitable.filter(({ nodes, includesMachine }) =>
+    row.kind === 'node' ? nodes.includes(row.name) : includesMachine(getInventoryRowStage(row, runtime), row.title),
+  );
+  return { ...row, schedules: including.map(({ name }) => name) };
 }
 
 /** Adds when a run last patched the machine, and the latest attempt to refresh its package lists. */

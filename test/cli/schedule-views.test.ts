@@ -364,7 +364,7 @@ test('the web UI shows the hold on a schedule, and no notice announces the skipp
   assert.match(await site.type('notify plan'), /Schedule nodes: no plan was sent, because its next run is on hold/);
   await withWebUi(site, async (open) => {
     const page = toText(await open('/'));
-    assert.match(page, /Schedule nodes is on hold until Tue 2026-03-03 09:00 \(stocktaking.*proxroll unhold nodes/);
+    assert.match(page, /Schedule nodes is on hold until Tue 2026-03-10 00:00 \(stocktaking.*proxroll unhold nodes/);
     assert.match(page, /Next run: Tue 2026-03-03 05:00, [^.]*, skipped because of the hold/);
   });
 });

@@ -227,7 +227,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       const retries = await listRetries(store, runtime.config, await readScheduleQueue(store));
       return { startsMs: Math.min(startsMs, ...retries.map(({ dueAtMs }) => dueAtMs)) };
     },
-    readNextAttempt: (schedule) => readNextAttempt(runtime, schedule),
+    readNextAttempt: (schedule, notBeforeMs) => readNextAttempt(runtime, schedule, notBeforeMs),
     watchForLostStarts: async () => {
       if (!(await isServiceActive())) await watchForLostStarts(runtime);
     },

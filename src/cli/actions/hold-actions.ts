@@ -25,6 +25,11 @@ import { ignoreDiskFullError } from '../../ports/store.ts';
 import type { CliActions } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { findHoldMachine, type HoldMachine } from './hold-target.ts';
+import { listUpgradingSchedules } from '../../engine/schedules/schedule-scope.ts';
+import { addSchedules } from '../../inventory/refresh.ts';
+import { listInventoryTargets } from '../../inventory/targets.ts';
+import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import { tryRead } from '../../stages/pve/discovery/try-read.ts';
 import { changeScheduleHolds } from '../../model/holds-and-freezes/schedule-hold.ts';
 import { readScheduleHolds, saveScheduleHolds } from '../../engine/schedules/schedule-holds.ts';
 
@@ -32,7 +37,7 @@ export function createHoldActions(
   runtime: Runtime,
   localShell: HostShell,
   caller: string | undefined,
-): Pick<CliActions, 'hold' | 'readHoldFiles' | 'unhold' | 'readClusterHold' | 'holds' | 'changeScheduleHold'> {
+): Pick<CliActions, 'hold' | 'readHoldFiles' | 'unhold' | 'readClusterHold' | 'holds' | 'changeScheduleHold' | 'listScheduledMachines'> {
   const { clock, store } = runtime.ports;
   const machines = new Map<string, HoldMachine>();
   return {
@@ -48,6 +53,14 @@ export function createHoldActions(
       await saveScheduleHolds(store, name, result.holds);
       return result;
     },
+    listScheduledMachines: () =>
+      tryRead(async () => {
+        const cluster = await discoverCluster(runtime);
+        const schedules = listUpgradingSchedules(runtime.config, cluster);
+        return listInventoryTargets(cluster, runtime.config)
+          .map(({ row }) => addSchedules(row, schedules, runtime))
+          .flatMap(({ title, schedules: names = [], skipReason }) => (skipReason === undefined ? { title, schedules: names } : []));
+      }),
     readClusterHold: (atMs = clock.now()) => readClusterHold(localShell, { now: () => atMs }),
     holds: async () => {
       const holds = await readCurrentHolds(localShell, runtime);

@@ -13,6 +13,8 @@ import {
   type HoldPeriod,
   type HoldRequest,
 } from '../../model/holds-and-freezes/holds-and-freezes.ts';
+import { describeRelease } from '../../model/holds-and-freezes/hold-periods.ts';
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import type { HoldFileContents } from '../../model/cluster/node.ts';
 import { parsePointInTime } from '../../model/time/point-in-time.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
@@ -90,7 +92,12 @@ function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions
       'name one node, guest or schedule, or use --cluster for the whole cluster',
     );
   if (node === undefined) return { title: 'the cluster', path: clusterHoldPath, release: 'proxroll unhold --cluster' };
-  return { node, title: node, path: nodeHoldPath, release: `proxroll unhold ${node}` };
+  return { node, title: node, path: nodeHoldPath, release: `proxroll unhold ${toSingleWord(node)}` };
+}
+
+/** A shell would split a name such as `ct 102` or `node pve1`, so advice uses the form that means the same in one word. */
+function toSingleWord(name: string): string {
+  return `${parseGuestTitle(name.trim().toLowerCase())?.vmid ?? name.trim().replace(/\s*[\s:/]\s*/, (gap) => gap.trim() || ':')}`;
 }
 
 async function hold(session: CliSession, target: HoldTarget, options: HoldOptions): Promise<void> {
@@ -113,7 +120,7 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
     throw new CommandRefusedError(
       `nothing was changed: ${title} has a hand-written hold, to which no later one can be added`,
       `${path}: ${summarizeHoldFile(existing)}`,
-      rich`replace it first: ${cmd`proxroll hold ${node ?? '--cluster'} --force`}`,
+      rich`replace it first: ${cmd`proxroll hold ${node === undefined ? '--cluster' : toSingleWord(node)} --force`}`,
     );
   if (!(await confirmHoldChange(session, title, existing, options, 'Replace it?'))) return;
   await actions.hold(node, { reason, ...times });
@@ -128,15 +135,10 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
       ...omitUndefined({ replaced }),
     });
   const state = fromMs === undefined ? 'is on hold' : `will be on hold from ${formatDateTime(fromMs)}`;
-  const hint = fromMs === undefined || kept.length === 0 ? 'Release it with' : describePlannedRelease(isHeld);
+  const hint = describeRelease(times, kept, nowMs);
   session.print(`${title} ${state}${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. ${hint}: ${target.release}`);
   if (replaced !== undefined) session.print(`This replaces the previous hold: ${summarizeHoldFile({ text: replaced })}`);
   printKeptPeriods(session, kept);
-}
-
-/** `unhold` cannot single out one planned hold among others. */
-function describePlannedRelease(isHeld: boolean): string {
-  return isHeld ? 'Once the current hold is over, release all planned holds with' : 'Release all planned holds with';
 }
 
 function joinPeriods(periods: readonly HoldPeriod[]): string | undefined {

@@ -10,7 +10,8 @@ import {
   type ScheduleHold,
 } from '../../model/holds-and-freezes/schedule-hold.ts';
 import { getScheduleFilePath } from '../../model/schedules/run-schedule.ts';
-import { findNextStartMs } from '../../model/schedules/schedule-times.ts';
+import { findInstantMs, findNextStartMs } from '../../model/schedules/schedule-times.ts';
+import { createWallClock } from '../../model/time/time-zone.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { parseJsonText } from '../state-files/json-file.ts';
 import { findWindowEndMs, maxWaitHours } from './missed-starts.ts';
@@ -53,9 +54,16 @@ export async function listScheduleHoldFindings({ config, ports: { store, clock }
     }));
 }
 
-/** Returns when a start can no longer begin a run, even if it is late, or else when the following start is due. */
-export function findEndOfStartMs({ name, times, config }: Schedule, dueAtMs: number): number {
+/**
+ * A hold that skips one run lasts until the day of the following one, so the run stays skipped if its schedule is moved. It also covers all
+ * the time in which the skipped run could begin late.
+ */
+export function findEndOfSkipMs({ name, config }: Schedule, dueAtMs: number, followingMs: number): number {
   const windowEndMs = findWindowEndMs({ name, dueAtMs }, config) ?? dueAtMs;
-  const endMs = windowEndMs > dueAtMs ? windowEndMs : dueAtMs + maxWaitHours * 3_600_000;
-  return Math.min(endMs, findNextStartMs(times, config.time_zone, dueAtMs) ?? Infinity);
+  const latestMs = windowEndMs > dueAtMs ? windowEndMs : dueAtMs + maxWaitHours * 3_600_000;
+  if (!Number.isFinite(followingMs)) return latestMs;
+  const toWallClock = createWallClock(config.time_zone);
+  const minute = toWallClock(followingMs);
+  const midnightMs = findInstantMs(minute - (minute % (24 * 60)), toWallClock) ?? followingMs;
+  return Math.min(Math.max(latestMs, midnightMs), followingMs);
 }

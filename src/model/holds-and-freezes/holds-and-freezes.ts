@@ -9,6 +9,7 @@ import { parseDateTime } from '../time/point-in-time.ts';
 import { getLocalOffsetMs } from '../time/time-zone.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { parseGuestTitle } from '../guests/guest-title.ts';
+import { dividePeriods, includesTime, type DividedPeriods } from './hold-periods.ts';
 import type { ScheduleHold } from './schedule-hold.ts';
 
 /** `proxroll hold` writes this file and `proxroll unhold` removes it. */
@@ -76,26 +77,12 @@ export function formatHoldPeriods(periods: readonly HoldPeriod[]): string {
     .join('\n');
 }
 
-/**
- * Divides a file's periods into those that a change keeps and those that it removes. A new hold replaces the one in force or, if it begins
- * later, the later ones that it overlaps. A release removes the hold in force or, if there is none, all later ones.
- */
 export function divideHoldPeriods(
   text: string | undefined,
   change: Pick<HoldRequest, 'fromMs' | 'untilMs'> | 'release',
   nowMs: number,
-): { readonly kept: readonly HoldPeriod[]; readonly removed: readonly HoldPeriod[] } {
-  const periods = text === undefined ? [] : parseHoldPeriods(text);
-  const isKept = ({ fromMs, untilMs }: HoldPeriod): boolean => {
-    if (change === 'release') return fromMs > nowMs && periods.some((period) => includesTime(period, nowMs));
-    if (change.fromMs === undefined) return fromMs > nowMs;
-    return fromMs <= nowMs ? untilMs > nowMs : untilMs <= change.fromMs || fromMs >= (change.untilMs ?? Infinity);
-  };
-  return { kept: periods.filter(isKept), removed: periods.filter((period) => !isKept(period)) };
-}
-
-function includesTime({ fromMs, untilMs = Infinity }: Pick<ScheduleHold, 'fromMs' | 'untilMs'>, atMs: number): boolean {
-  return fromMs <= atMs && atMs < untilMs;
+): DividedPeriods<HoldPeriod> {
+  return dividePeriods(text === undefined ? [] : parseHoldPeriods(text), change, nowMs);
 }
 
 /** Joins the lines of a hold file into one line, and leaves out a reason that is empty. */

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 import { formatWeekdayDateTime } from '../time/time-zone.ts';
+import { dividePeriods, type DividedPeriods } from './hold-periods.ts';
 
 export const scheduleHoldSchema = z.object({
   fromMs: z.number(),
@@ -34,22 +35,18 @@ export function omitEndlessHolds(holds: readonly ScheduleHold[]): readonly Sched
   return holds.filter(({ untilMs }) => untilMs !== undefined);
 }
 
-/** A new hold replaces those that it overlaps, and a release ends them all. The time that they have already covered stays on record. */
+/** The time that a removed hold has already covered stays on record. */
 export function changeScheduleHolds(
   holds: readonly ScheduleHold[],
   change: ScheduleHold | 'release',
   nowMs: number,
-): { readonly holds: readonly ScheduleHold[]; readonly removed: readonly ScheduleHold[] } {
-  const removed = listOpenHolds(holds, nowMs).filter(
-    ({ fromMs, untilMs = Infinity }) => change === 'release' || (fromMs < (change.untilMs ?? Infinity) && change.fromMs < untilMs),
-  );
-  // A hold that is in force stays so until the one that replaces it begins.
-  const endMs = change === 'release' ? nowMs : Math.max(nowMs, change.fromMs);
-  const kept = listOpenHolds(holds, nowMs - keepEndedMs).flatMap((hold) => {
+): DividedPeriods<ScheduleHold> & { readonly holds: readonly ScheduleHold[] } {
+  const { kept, removed } = dividePeriods(listOpenHolds(holds, nowMs), change, nowMs);
+  const recorded = listOpenHolds(holds, nowMs - keepEndedMs).flatMap((hold) => {
     if (!removed.includes(hold)) return hold;
-    return hold.fromMs < nowMs ? { ...hold, untilMs: endMs } : [];
+    return hold.fromMs < nowMs ? { ...hold, untilMs: nowMs } : [];
   });
-  return { holds: change === 'release' ? kept : [...kept, change], removed };
+  return { holds: change === 'release' ? recorded : [...recorded, change], kept, removed };
 }
 
 export function formatScheduleHoldCommand(verb: 'hold' | 'unhold', name: string, isNameShared = false): RichText {

@@ -71,3 +71,23 @@ test('has one error for an unknown name, and one for an ambiguous name', async (
       assert.match((await call(...argv, 'twin')).text, /the name twin is ambiguous .*use one of these instead: 110, 111/, command);
   }
 });
+
+test('history suggests the machine that a mistyped name means', async () => {
+  const call = await createSite();
+  assert.match((await call('history', 'dokcer')).text, /there is no run or machine dokcer next: did you mean docker\?/);
+});
+
+test('history takes an entry of machines', async () => {
+  const { program } = await NightlySite.create({}, 'machines: { pi: { kind: linux, host: 192.0.2.6 } }', 'stages: guests');
+  const { exit, out } = await program.calls(['history', 'PI']);
+  assert.equal(exit, 0);
+  assert.match(out, /^No stored run .* pi\b/);
+});
+
+test('the command that releases a hold works as it is printed', async () => {
+  const call = await createSite();
+  for (const form of ['ct 103', 'ct 103 (docker)', 'node pve1']) {
+    const [, command = ''] = /Release it with: proxroll (.*) $/.exec((await call('hold', form)).text) ?? [];
+    assert.match((await call(...command.split(' '))).text, /is no longer on hold/, form);
+  }
+});

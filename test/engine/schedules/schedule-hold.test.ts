@@ -29,11 +29,11 @@ test('the command of the notice skips one run, which is neither made up for nor 
   assert.match(JSON.stringify(site.messages.filter(({ kind }) => kind === 'planned')), /proxroll hold weekly/);
   assert.equal(
     await site.read('hold weekly --reason stocktaking'),
-    '0: Schedule weekly skips its run on Sun 2026-04-12 04:00, and runs again on Sun 2026-04-19 04:00. Release it with: proxroll unhold weekly',
+    '0: Schedule weekly skips its run on Sun 2026-04-12 04:00, and runs again on Sun 2026-04-19 04:00. Schedule nightly still patches ct 110 (wiki) on Sun 2026-04-12 03:00. Release it with: proxroll unhold weekly',
   );
   assert.match(
     await site.read('status'),
-    /^0: .*Schedule weekly is on hold until Sun 2026-04-12 08:00 \(stocktaking.*proxroll unhold weekly/,
+    /^0: .*Schedule weekly is on hold until Sun 2026-04-19 00:00 \(stocktaking.*proxroll unhold weekly/,
   );
   assert.match(await site.read('plan --schedule weekly'), /the timer will skip the next run of schedule weekly/);
   assert.match(await site.read('metrics'), /schedule_hold\{[^}]*"nightly"[^}]*\} 0 .*schedule_hold\{[^}]*"weekly"[^}]*\} 1/);
@@ -45,10 +45,11 @@ test('the command of the notice skips one run, which is neither made up for nor 
   await site.until(22);
   const status = await site.read('status');
   assert.match(status, /^0: /);
-  assert.doesNotMatch(status, /hold|fallen behind|did not start/);
+  assert.doesNotMatch(status, /fallen behind|did not start|skipped/);
   assert.deepEqual([site.isNodePatched(), site.messages.filter(({ severity }) => severity !== 'info')], [false, []]);
   await site.until(24);
   assert.equal(site.isNodePatched(), true);
+  assert.doesNotMatch(await site.read('status'), /hold/);
 });
 
 test('the check of the configuration and a rehearsal name the hold', async () => {
@@ -123,4 +124,66 @@ test('a damaged file holds its schedule until it is released', async () => {
   site.program.disk.files.set('schedules/weekly/schedule-holds.json', '[{');
   assert.match(await site.read('status'), /weekly is on hold with no end \(the file schedules\/weekly\/schedule-holds.json is damaged/);
   assert.match(await site.read('unhold weekly'), /no longer on hold\. It runs on Sun 2026-04-12 04:00/);
+});
+
+for (const time of ['sun 21:00', 'mon 21:00'])
+  test(`a skipped run stays skipped when its schedule is moved to ${time}`, async () => {
+    const site = await install();
+    await site.until(13);
+    await site.read('hold weekly');
+    site.program.config = site.program.config.replace('[sun 04:00], windows: [daily 04:00-08:00]', `[${time}]`);
+    await site.program.reloadSecrets();
+    site.systemd.reloadSchedules();
+    site.watch.noteScheduleHold('pve1', 24, 'end of hold');
+    await site.until(23);
+    assert.equal(site.isNodePatched(), false);
+    await site.until(26);
+    assert.equal(site.isNodePatched(), true);
+  });
+
+test('a planned hold outlasts a single skip and its release', async () => {
+  const site = await install();
+  await site.read('hold weekly --from 2026-04-18 --until 2026-04-27');
+  const stays = /This hold stays: schedule weekly will be on hold from Sat 2026-04-18 00:00 until Mon 2026-04-27 00:00/;
+  assert.match(await site.read('hold weekly'), stays);
+  const released = await site.read('unhold weekly');
+  assert.match(released, /^0: Schedule weekly is no longer on hold\. It runs on Sun 2026-04-12 04:00\./);
+  assert.match(released, stays);
+  assert.match(await site.read('status'), /will be on hold from Sat 2026-04-18/);
+  assert.match(await site.read('unhold weekly'), /^0: Schedule weekly will not be on hold\./);
+  assert.doesNotMatch(await site.read('status'), /hold/);
+});
+
+test('a hold names the schedule that still patches its machines', async () => {
+  const site = await install();
+  assert.match(await site.read('hold nightly --until 2w'), /Schedule weekly still patches ct 110 \(wiki\) on Sun 2026-04-12 04:00\./);
+  assert.doesNotMatch(await site.read('hold weekly --until 1w'), /still patches/);
+});
+
+test('the next run of a machine is the first that no hold skips', async () => {
+  const site = await install();
+  await site.read('hold nightly --until 2w');
+  assert.match(await site.read('updates wiki'), / due 2026-04-12 04:00 \(weekly\), because the earlier starts are on hold/);
+  await site.read('hold weekly --until 3w');
+  assert.match(await site.read('updates wiki'), / due 2026-04-21 03:00 \(nightly\), because the earlier starts are on hold/);
+  await site.read('hold --cluster');
+  assert.match(await site.read('updates wiki'), / due only after a hold has been released/);
+});
+
+test('no reminder asks to patch the nodes whose only schedule is on hold', async () => {
+  const site = await installUnattended();
+  site.world.boot.reboot(site.world.node('pve3'), 'poweroff');
+  await site.until(11);
+  site.world.nodeCameUp('pve3');
+  await site.until(12);
+  await site.type('hold monthly');
+  site.watch.noteScheduleHold('pve2', 39, 'end of hold');
+  const { output } = await site.type('status');
+  assert.match(output, /You need not act/);
+  site.messages.length = 0;
+  await site.until(26);
+  assert.deepEqual(
+    site.messages.filter((message) => /pve2/.test(JSON.stringify(message))).map(({ outcome }) => outcome),
+    [],
+  );
 });

@@ -1,5 +1,5 @@
 /** Checks, before the weekly reminder, whether what has stopped a schedule still does. The stored text of such an alert is never repeated. */
-import { findSchedule } from '../../../config/schedules.ts';
+import { findSchedule, listSchedules } from '../../../config/schedules.ts';
 import { readRun } from '../../../engine/stored-runs/stored-runs.ts';
 import { readApproval } from '../../../engine/approval/approval.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
@@ -14,6 +14,7 @@ import { formatDateTime, formatWeekdayDateTime } from '../../../report/terminal/
 import { getBadTimeKey, getFindingKey } from './news-filter.ts';
 import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from '../plan-cluster.ts';
 import { readNextAttempt, type NextAttempt } from '../../../engine/schedules/next-attempt.ts';
+import { isScheduleHeldAt } from '../../../engine/schedules/schedule-holds.ts';
 import { readLastStartAttempt } from '../../../engine/stored-runs/last-start.ts';
 import { applyRunSpec } from '../../../engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun } from '../../../model/run/run-spec.ts';
@@ -47,14 +48,20 @@ export async function recheckAlert(runtime: Runtime, alert: Alert, keys: readonl
   }
 }
 
-/** Nobody is asked to patch a machine that is on hold. It never rejects, and a hold that cannot be read quietens nothing. */
+/**
+ * Nobody is asked to patch a machine that is on hold, or whose schedules all are. It never rejects, and a hold that cannot be read quietens
+ * nothing.
+ */
 export async function isQuietenedByHold(runtime: Runtime, { problem }: Alert): Promise<boolean> {
   if (problem === undefined || !['failure', 'unpatched', 'repository'].includes(problem.kind) || isHookRecordTitle(problem.machine))
     return false;
   const { store, clock } = runtime.ports;
   const isHeld = await tryRead(async () => {
-    const hold = valueOrDefault(await readInventory(store), undefined)?.rows.find((row) => isProblemOfRow(problem, row))?.hold;
-    if (hold !== undefined && clock.now() < (hold.untilMs ?? Infinity)) return true;
+    const row = valueOrDefault(await readInventory(store), undefined)?.rows.find((one) => isProblemOfRow(problem, one));
+    if (row?.hold !== undefined && clock.now() < (row.hold.untilMs ?? Infinity)) return true;
+    const schedules = row?.schedules ?? listSchedules(runtime.config).map(({ name }) => name);
+    const areHeld = await Promise.all(schedules.map((name) => isScheduleHeldAt(store, name, clock.now())));
+    if (areHeld.length > 0 && areHeld.every(Boolean)) return true;
     const files = await runQuery(getLocalShell(runtime), holdFilesQuery([clusterHoldPath]));
     return files.some(({ text }) => isHoldActive(text, clock.now()));
   });
