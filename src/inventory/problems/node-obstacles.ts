@@ -43,7 +43,13 @@ export function recheckNodeObstacle(
           ? 'the next scheduled run catches up, once the unfinished run has ended'
           : rich`you need not act, because the next scheduled run catches up; to do that now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
       );
-      return { ...work, brief: undefined, cause: endedCause, advice, obstacle: { checks } };
+      return {
+        ...work,
+        brief: undefined,
+        cause: endedCause,
+        advice,
+        obstacle: { checks, ...(hasUnfinishedRun ? {} : { isGone: true as const }) },
+      };
     }
     if (redact(now.headline) === headline) return work;
     // The checks take an unfinished run's own changes for obstacles, and would advise ending the HA maintenance of a damaged node.

@@ -46,6 +46,8 @@ export interface ProblemFacts extends Partial<TurnBrief>, Pick<UnfinishedWork, '
   readonly isChoice?: true;
   /** True if the problem is dismissed, but another cause also keeps fixes from its machine. */
   readonly hasOtherCause?: true;
+  /** True if nothing keeps the next run from patching the node that was skipped. */
+  readonly isObstacleGone?: true;
   /** Set for damage that no step has reported. */
   readonly state?: 'stopped' | 'autostart-off' | 'failed-later';
   /** The first of the symptoms that the last refresh still found. */
@@ -94,9 +96,13 @@ export function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
   return kind === 'failure' && facts?.rollback !== undefined && facts.isUnverified !== true;
 }
 
-/** Returns true if a rollback has repaired the guest, and later runs deal with its update. The problem then only informs the owner. */
+/**
+ * Returns true if later runs deal with the update, because a rollback has repaired the guest or the node's obstacle is gone. The problem then
+ * only informs the owner.
+ */
 export function needsNothing(problem: MachineProblem): boolean {
-  return worksAfterRollback(problem) && problem.facts?.setback === undefined && problem.facts?.missingFix === undefined;
+  const { setback, missingFix, isObstacleGone } = problem.facts ?? {};
+  return (worksAfterRollback(problem) || isObstacleGone === true) && setback === undefined && missingFix === undefined;
 }
 
 export function formatProblemLabel({ kind, isUnwatched, dismissal, facts }: MachineProblem): string {
@@ -115,7 +121,7 @@ export function listOpenProblems(records: readonly MachineRecord[]): readonly Ma
     .sort((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind) || a.sinceMs - b.sinceMs);
 }
 
-type AnyFault = Fault & Partial<UnverifiedTurn> & Pick<UnfinishedWork, 'repeatsOldDamage'>;
+type AnyFault = Fault & Partial<UnverifiedTurn> & Pick<UnfinishedWork, 'repeatsOldDamage' | 'obstacle'>;
 
 function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault[] {
   const { unfinished = [], worsening, repositoryFault, outage, ignoredShutdown, copies = [], isGone } = record;
@@ -223,6 +229,7 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
     ...fault.brief,
     ...omitUndefined({
       code: fault.code,
+      isObstacleGone: fault.obstacle?.isGone,
       repeatsOldDamage: fault.repeatsOldDamage,
       state: findState(record, fault),
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,

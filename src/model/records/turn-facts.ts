@@ -87,7 +87,9 @@ export const unfinishedWorkSchema = turnFaultSchema.extend({
   /** What the package manager reported then. Releases up to 0.8.0 did not store it. */
   refreshError: z.string().optional(),
   /** The checks for which the timer has skipped a node, and what they last found. Each refresh repeats them. */
-  obstacle: z.object({ checks: z.array(z.string()).readonly(), headline: z.string().optional() }).optional(),
+  obstacle: z
+    .object({ checks: z.array(z.string()).readonly(), headline: z.string().optional(), isGone: z.literal(true).optional() })
+    .optional(),
 });
 export type UnfinishedWork = Readonly<z.infer<typeof unfinishedWorkSchema>>;
 

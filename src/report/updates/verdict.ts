@@ -11,7 +11,7 @@ import {
 } from '../../model/inventory/machine-summary.ts';
 import { assessInventory, isProblemOfRow, type AssessedRow } from '../../model/inventory/status.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import { needsNothing, needsOwner, type MachineProblem } from '../../model/records/open-problems.ts';
+import { needsNothing, needsOwner, worksAfterRollback, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { formatList, pluralize } from '../../model/text/format.ts';
 import { formatScheduledStart } from '../terminal/time-format.ts';
@@ -98,7 +98,8 @@ function describeDismissals({ problems = [] }: SiteFacts): Judgement | undefined
 }
 
 function describeSoundSite(facts: SiteFacts): Judgement {
-  const rolledBack = facts.problems?.filter((problem) => needsOwner(problem) && needsNothing(problem)).length ?? 0;
+  const rolledBack =
+    facts.problems?.filter((problem) => needsOwner(problem) && needsNothing(problem) && worksAfterRollback(problem)).length ?? 0;
   if (rolledBack > 0) return ['routine', `${countMachines(facts, rolledBack, 'was', 'were')} rolled back, and none needs attention`];
   const waiting = selectRows(facts, 'routine').length;
   if (waiting > 0) {

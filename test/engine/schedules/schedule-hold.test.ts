@@ -180,6 +180,7 @@ test('no reminder asks to patch the nodes whose only schedule is on hold', async
   site.watch.noteScheduleHold('pve2', 39, 'end of hold');
   const { output } = await site.type('status');
   assert.match(output, /You need not act/);
+  assert.doesNotMatch(output, /machines? needs? attention|rolled back/);
   site.messages.length = 0;
   await site.until(26);
   assert.deepEqual(
