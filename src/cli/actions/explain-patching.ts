@@ -80,6 +80,8 @@ async function explainMachine(row: InventoryRow, cluster: ClusterState, runtime:
   if (!wouldAddGuest(`${guest.vmid}`, guest, config)) return { row, ...omitUndefined({ selectedBy: findSelectingEntry(config, guest) }) };
   const listed = await listGuestUpdateStatuses(runtime, cluster, [guest.vmid]);
   const { why, remedy } = listed[0] ?? {};
-  if (why !== undefined) return { row, enrolment: { kind: 'impossible', why, ...omitUndefined({ remedy }) } };
-  return { row, enrolment: { kind: 'possible', lines: await suggestGuestLines(listed, cluster, runtime) } };
+  // A system that needs a recipe has an obstacle, which its line removes.
+  const lines = await suggestGuestLines(listed, cluster, runtime);
+  if (why !== undefined && lines.length === 0) return { row, enrolment: { kind: 'impossible', why, ...omitUndefined({ remedy }) } };
+  return { row, enrolment: { kind: 'possible', lines } };
 }

@@ -87,9 +87,10 @@ test('compares a topic with the secret file of the configuration', async () => {
 test('enrols a guest with the line that updates NAME and guests print', async () => {
   const site = await SetupSite.create([vm('crm'), container('house', { system: 'haos' }, { kind: 'qemu', config: { agent: '1' } })]);
   const [updates, guests] = [await site.program.calls(['updates', 'crm']), await site.program.calls(['guests'])];
+  const house = await site.program.calls(['updates', 'house']);
   await site.setUp(undefined, ...flags);
   const houseLine =
     "house: { upgrade: command, update: 'recipe:home-assistant-os', checks: ['tcp://:8123'], snapshot: if-possible, backup: local }";
   for (const text of [updates.out, guests.out, site.program.config]) assert.ok(text.includes(crmLine), text);
-  for (const text of [guests.out, site.program.config]) assert.ok(text.includes(houseLine), text);
+  for (const text of [house.out, guests.out, site.program.config]) assert.ok(text.includes(houseLine), text);
 });
