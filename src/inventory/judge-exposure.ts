@@ -6,7 +6,7 @@ import { readInventory } from '../engine/inventory/inventory-file.ts';
 import { readScheduleStatuses } from '../engine/schedules/schedule-statuses.ts';
 import { getLocalShell, readTimerState, type ScheduleEnvironment } from '../engine/schedules/timer-state.ts';
 import { readClusterHoldFile } from '../engine/turn-permission/cluster-hold.ts';
-import { findFirstUnheldMs, parseHoldPeriods } from '../model/holds-and-freezes/holds-and-freezes.ts';
+import { findFirstUnheldMs, isHeldAt, parseHoldPeriods } from '../model/holds-and-freezes/holds-and-freezes.ts';
 import { listCauseDetails } from '../model/inventory/dismissals.ts';
 import { listExposures } from '../model/inventory/exposure.ts';
 import { explainExposure, explainMissingRefresh } from '../model/inventory/exposure-advice.ts';
@@ -93,6 +93,7 @@ async function judgeRows(
       approvalsMs: approvalsMs[schedule.name],
       status,
       isHeldWithoutEnd: isHeldWithoutEnd(holds, nowMs),
+      isHeld: isHeldAt(undefined, nowMs, holds),
       findStartAfter: (ms: number) => findFirstUnheldMs(undefined, findStartAfter(ms), findStartAfter, omitEndlessHolds(holds)),
     };
   });
@@ -166,7 +167,7 @@ function createStartFinder({ times, config }: Schedule): (ms: number) => number 
 }
 
 type KnownSchedule = Schedule &
-  Pick<MachineSchedule, 'findStartAfter' | 'approvalsMs' | 'isHeldWithoutEnd'> & { readonly status: ScheduleStatus | undefined };
+  Pick<MachineSchedule, 'findStartAfter' | 'approvalsMs' | 'isHeldWithoutEnd' | 'isHeld'> & { readonly status: ScheduleStatus | undefined };
 
 function applyToMachine(schedule: KnownSchedule, row: InventoryRow, reservedBy: HoldingRun | undefined): readonly MachineSchedule[] {
   const { name, settings, config, status, findStartAfter, approvalsMs } = schedule;
@@ -184,6 +185,7 @@ function applyToMachine(schedule: KnownSchedule, row: InventoryRow, reservedBy: 
       findStartAfter,
       approvalsMs,
       isHeldWithoutEnd: schedule.isHeldWithoutEnd,
+      isHeld: schedule.isHeld,
       continuesAtMs: resumesAtMs <= staleAtMs ? resumesAtMs : undefined,
       obstacle: heldUpBy === undefined ? (hasFailed ? 'not-started' : undefined) : holdUp,
     },

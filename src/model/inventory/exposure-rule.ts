@@ -31,6 +31,8 @@ export interface MachineSchedule {
   /** Leaves out the starts that a hold with an end skips. Returns infinity if there is none. */
   readonly findStartAfter: (ms: number) => number;
   readonly isHeldWithoutEnd?: boolean | undefined;
+  /** True while any hold on it is in force. */
+  readonly isHeld?: boolean | undefined;
   /** When its recent plans were approved, oldest first. */
   readonly approvalsMs?: readonly number[] | undefined;
   /** When its last run continues, which needs a second window. */
@@ -121,7 +123,11 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
       ...(run && { run }),
     };
   }
-  return decideByTimetable(exposure, row, fromMs, timetable);
+  // Like any other hold with an end, one on the schedules also excuses a fix that has missed a run before it.
+  const running = facts.schedules.filter(({ isHeld }) => isHeld !== true);
+  const isWaitingForHold = running.length < facts.schedules.length && findRunOf(running) === undefined;
+  const runAfterHold = isWaitingForHold ? findEndingRun(exposure, row, nowMs, timetable) : undefined;
+  return decideByTimetable(exposure, row, runAfterHold === undefined ? fromMs : nowMs, timetable);
 }
 
 function decideByTimetable(exposure: Exposure, row: InventoryRow, fromMs: number, facts: ExposureFacts): Decision {

@@ -172,6 +172,8 @@ test('the next run of a machine is the first that no hold skips', async () => {
 
 test('no reminder asks to patch the nodes whose only schedule is on hold', async () => {
   const site = await installUnattended();
+  site.repositories.publishSecurityFix('libssl3t64', [site.world.node('pve2')]);
+  await site.type('updates --refresh');
   site.world.boot.reboot(site.world.node('pve3'), 'poweroff');
   await site.until(11);
   site.world.nodeCameUp('pve3');
