@@ -55,13 +55,15 @@ export const troubleStories: readonly Story[] = [
   },
   {
     page: 'how-to/get-data-back.md',
-    title: 'the report names the saved state, which stays for a week',
+    title: 'the commands open the saved state, which stays for a week',
     site: buildServer({ vaultwarden: { losesServices: ['vaultwarden.service'] } }),
     async play(owner) {
       await setUpAndSleep(owner);
       const [saved = assert.fail('nothing was saved')] = /proxroll-[\w-]+-saved/.exec(await owner.follow(1)) ?? [];
       await owner.waitUntil(11);
       assert.ok(getGuest(owner, 'vaultwarden').snapshots.includes(saved));
+      const [run = ''] = /\d{8}-\d{4}-\w{4}/.exec(saved) ?? [];
+      assert.ok((await owner.type(`proxroll report ${run}`)).includes(`_${saved}`));
       await owner.waitUntil(lastDay);
       assert.ok(!getGuest(owner, 'vaultwarden').snapshots.includes(saved));
     },
