@@ -27,6 +27,7 @@ export class SimSystemd {
   readonly #killers = new Set<() => void>();
   #schedules: readonly SiteSchedule[] = [];
   #cancelQueueTimer: (() => void) | undefined;
+  #areTimersEnabled = false;
   #isTimerStopped = false;
   #hasMissedRefresh = false;
   #service = { isActive: false, exit: 0, startedAtMs: 0 };
@@ -55,6 +56,7 @@ export class SimSystemd {
 
   enableTimers(): void {
     const { clock } = this.#program;
+    this.#areTimersEnabled = true;
     this.reloadSchedules();
     repeatDaily(clock, '06:25', () => this.#refresh());
     // The real timer asks every hour. Asking twice a day saves time, and still shows a notice that is repeated.
@@ -66,6 +68,7 @@ export class SimSystemd {
     const { clock, config } = this.#program;
     const schedules = readSiteSchedules(config);
     this.#schedules = schedules;
+    if (!this.#areTimersEnabled) return;
     for (const { time, isDueOn } of schedules)
       repeatDaily(clock, time, (day) => {
         if (this.#schedules === schedules && isDueOn(day)) clock.after(500, () => void this.#runService('timer'));
