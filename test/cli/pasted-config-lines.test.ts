@@ -59,7 +59,7 @@ test('the lines that guests prints fit a file that already lists a guest', async
   program.config += copyLines((await program.calls(['guests'])).out);
   assert.match(
     (await program.calls(['config', 'show'])).out,
-    /"101": web\n +"104": \{name: dns, snapshot: if-possible, backup: shared\}\n/,
+    /"101": web\n +dns: \{snapshot: if-possible, backup: shared\}\n/,
   );
 });
 

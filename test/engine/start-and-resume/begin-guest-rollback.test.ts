@@ -46,7 +46,7 @@ test('does not choose between guests of the same name', async () => {
   await turn.harness.advance(20_000);
   assert.deepEqual(await refuse(turn, 'shop'), [
     'the name shop is ambiguous',
-    'it can mean ct 120 (shop) and ct 121 (shop)',
+    'it can mean ct 120 (shop) and vm 121 (shop)',
     'use one of these instead: 120, 121',
   ]);
 });
