@@ -165,7 +165,7 @@ test('shows the outage, urgency, cause and next step for each run state', async 
     [
       toJournalEntries(untilPaused),
       {},
-      /Action needed homelab, paused since .* pve2 has not rejoined the cluster 2 of 3 members present .* then: proxroll resume Resume .* Down as of 04:25 pve2 \(down or not healthy yet\) Action needed Now/,
+      /Action needed homelab, paused since .* pve2 has not rejoined the cluster 2 of 3 members present .* then: proxroll resume What to do Resume .* Down as of 04:25 pve2 \(down or not healthy yet\) Action needed Now/,
     ],
     [running, {}, /Running homelab, .* 0 of 2 nodes done Pause after pve2 Cancel run.* Down now pve2 .* Action needed None/],
     [running, { isServiceActive: false }, /Interrupted homelab, .* The run was interrupted after 2026-11-22 04:03 .* Resume/],
