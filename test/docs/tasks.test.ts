@@ -200,16 +200,16 @@ testTask('Close the problem of a guest that you have repaired', {
     const system = repaired.world.guest(112).inside ?? assert.fail('the guest has no system');
     system.services = [...system.services, 'vaultwarden.service'];
     system.failedUnits = [];
-    assert.doesNotMatch((await repaired.follow(1))[1] ?? '', /Open problem/);
+    assert.match((await repaired.follow(1))[1] ?? '', /^ct 112 \(vaultwarden\): up to date/);
     const accepted = await leaveGuestBroken(start);
     await accepted.follow(2);
-    assert.match(await accepted.type('proxroll updates vaultwarden'), /Open problem of ct 112 \(vaultwarden\): needs repair, dismissed/);
+    assert.match(await accepted.type('proxroll updates vaultwarden'), /^vaultwarden is down after its update \(dismissed\)/);
     assert.match((await accepted.follow(3))[0] ?? '', /on its node: pct delsnapshot 112 proxroll-/);
   },
   failures: {
     async 'when its service is still down'(start) {
       const reader = await leaveGuestBroken(start);
-      assert.match((await reader.follow(1))[1] ?? '', /Open problem of ct 112 \(vaultwarden\): needs repair/);
+      assert.match((await reader.follow(1))[1] ?? '', /^vaultwarden is down after its update \(guest 112/);
     },
   },
 });
@@ -302,7 +302,7 @@ testTask('Patch containers nightly, and nodes by hand', {
     assert.deepEqual(await passNight(), { exit: 0, sent: [] });
     const [, status = ''] = await reader.follow(3);
     assert.equal(world.node('pve2').runningKernel, newKernel);
-    assert.match(status, /last run ended at 03:\d\d: 1 node, .* patched\. Schedule nightly is next due on Wed 2026-03-04 03:00/);
+    assert.match(status, /last run ended at 03:\d\d\. 1 node, .* patched\. Schedule nightly is next due on Wed 2026-03-04 03:00/);
     assert.match(await reader.type('proxroll status --verbose'), /Schedule nightly .* last run: 2026-03-03 03:0\d, nothing to do/);
   },
   failures: {
