@@ -22,10 +22,14 @@ export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunS
   const commands = updates.filter(({ ranUpdateCommand }) => ranUpdateCommand).length;
   const rollbacks = updates.filter(({ result, rolledBack }) => result === 'rolled-back' || rolledBack.length > 0).length;
   const incomplete = runs.filter((state) => getRunOutcome(state) !== 'finished').length;
+  const takenBack = updates.flatMap(({ rolledBack }) => rolledBack).length;
+  const kept = `${pluralize(installed.length, 'update')}${security === 0 ? '' : ` (${security} security)`} on ${pluralize(machines.size, 'machine')}`;
+  const packages = [
+    ...(installed.length === 0 ? [] : [kept]),
+    ...(takenBack === 0 ? [] : [`${pluralize(takenBack, 'update')} that ${takenBack === 1 ? 'was' : 'were'} later taken back`]),
+  ];
   const work = [
-    installed.length === 0
-      ? 'installed no packages'
-      : `installed ${pluralize(installed.length, 'update')}${security === 0 ? '' : ` (${security} security)`} on ${pluralize(machines.size, 'machine')}`,
+    `installed ${packages.join(' plus ') || 'no packages'}`,
     ...(commands === 0 ? [] : [`ran ${pluralize(commands, 'update command')}`]),
   ];
   const trouble = [
