@@ -50,7 +50,8 @@ A \`blocker\` prevents a run, and pauses one that is in progress before its next
 | --- | --- | --- |
 | needs repair | a run left the machine broken or unverified, a service failed soon afterwards, or a guest obeyed its shutdown too late and is off | everything works as before that run, or you run \`proxroll updates NAME --accept\` |
 | got worse, may have got worse | a node has [trouble on its new kernel](#node-health) | it is repaired or rolled back, or all nodes run that kernel |
-| update failed | the update failed or was rolled back | an update succeeds with all security fixes, or nothing is pending |
+| update failed | the update failed, and may have been rolled back | an update succeeds with all security fixes, or nothing is pending |
+| rolled back on request | you took back a security fix or an \`update\` command | an update succeeds with all security fixes, or nothing is pending |
 | may be broken | [something has got worse](guest-updates.md#verification) since an update | everything works as before, or you run \`proxroll dismiss NAME\` |
 | not patched | a fault, such as a full disk or an internet outage, made a run skip it | a run does that work, or nothing is pending |
 | security fix overdue | a fix has outlasted the run that should have brought it, or has no run to wait for | the fix is in use, or you hold or exclude the machine |

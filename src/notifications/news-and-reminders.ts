@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { notificationKinds, notificationSeverities } from '../model/notifications/message.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { isWorsening, type ProblemKind } from '../model/records/machine-record.ts';
-import { problemLabels, type MachineProblem } from '../model/records/open-problems.ts';
+import { getProblemLabel, type MachineProblem } from '../model/records/open-problems.ts';
 import type { AdviceStep } from '../model/text/advice-steps.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
 import type { LeftSnapshot } from '../model/copies/copy-text.ts';
@@ -29,6 +29,8 @@ const alertSchema = z.object({
   sinceMs: z.number(),
   /** True once the receivers know that the machine is excluded from patching. */
   isUnwatched: z.literal(true).optional(),
+  /** True if nothing has failed, but a person has taken the update back. */
+  isTakenBack: z.literal(true).optional(),
   /** True if its end has been seen but not reported yet. If it returns meanwhile, that is news. */
   hasEnded: z.literal(true).optional(),
   /** 0.7.0 did not set this, and used the text of a remark as its key. */
@@ -156,23 +158,25 @@ function isLasting({ source }: Alert): boolean {
 export function listMachineAlerts(problems: readonly MachineProblem[]): readonly Alert[] {
   return problems
     .filter(({ isUnconfirmed }) => isUnconfirmed !== true)
-    .map(({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched, faultyPool }, index, confirmed): Alert => ({
-      source: 'machine',
-      ...omitUndefined({ run, isUnwatched, problem: confirmed[index] }),
-      ...(followsFailedUpgrade(machine, kind, problems) || (kind === 'unpatched' && isKnownPoolFault(faultyPool, run, problems))
-        ? { isConsequence: true }
-        : {}),
-      subject: machine,
-      key: `${vmid ?? machine}/${kind}`,
-      label: problemLabels[kind],
-      detail: [summary, ...(evidence === undefined || summary.includes(evidence) ? [] : [`now: ${evidence}`])].join('; '),
-      steps,
-      sinceMs,
-      alarm: {
-        kind: isWorsening(kind) ? 'unhealthy' : 'finished',
-        severity: kind === 'damage' || kind === 'worse' || kind === 'failure' ? 'error' : 'warning',
-      },
-    }));
+    .map(
+      ({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched, faultyPool, facts = {} }, index, confirmed): Alert => ({
+        source: 'machine',
+        ...omitUndefined({ run, isUnwatched, isTakenBack: facts.isTakenBack, problem: confirmed[index] }),
+        ...(followsFailedUpgrade(machine, kind, problems) || (kind === 'unpatched' && isKnownPoolFault(faultyPool, run, problems))
+          ? { isConsequence: true }
+          : {}),
+        subject: machine,
+        key: `${vmid ?? machine}/${kind}`,
+        label: getProblemLabel({ kind, facts }),
+        detail: [summary, ...(evidence === undefined || summary.includes(evidence) ? [] : [`now: ${evidence}`])].join('; '),
+        steps,
+        sinceMs,
+        alarm: {
+          kind: isWorsening(kind) ? 'unhealthy' : 'finished',
+          severity: kind === 'damage' || kind === 'worse' || kind === 'failure' ? 'error' : 'warning',
+        },
+      }),
+    );
 }
 
 /** A failed package script leaves dpkg unfinished, and later runs skip the machine for that. A service that is down is still news. */

@@ -74,7 +74,7 @@ export interface MissingFix {
   readonly steps: readonly AdviceStep[];
 }
 
-export const problemLabels: Readonly<Record<ProblemKind, string>> = {
+const problemLabels: Readonly<Record<ProblemKind, string>> = {
   damage: 'needs repair',
   worse: 'got worse',
   failure: 'update failed',
@@ -105,8 +105,13 @@ export function needsNothing(problem: MachineProblem): boolean {
   return (worksAfterRollback(problem) || isObstacleGone === true) && setback === undefined && missingFix === undefined;
 }
 
-export function formatProblemLabel({ kind, isUnwatched, dismissal, facts }: MachineProblem): string {
-  const label = facts?.isChoice === true ? 'lacks security fixes' : problemLabels[kind];
+export function getProblemLabel({ kind, facts }: Pick<MachineProblem, 'kind' | 'facts'>): string {
+  return facts?.isTakenBack === true ? 'rolled back on request' : problemLabels[kind];
+}
+
+export function formatProblemLabel(problem: MachineProblem): string {
+  const { isUnwatched, dismissal, facts } = problem;
+  const label = facts?.isChoice === true ? 'lacks security fixes' : getProblemLabel(problem);
   return `${label}${isUnwatched === true ? ', no longer watched' : ''}${dismissal === undefined ? '' : ', dismissed'}`;
 }
 

@@ -173,6 +173,8 @@ const endings: Readonly<Partial<Record<ProblemKind, Predicates>>> = {
   receiver: ['is no longer failing', 'are no longer failing'],
 };
 
+const takenBackEnding: Predicates = ['no longer needs attention after its rollback', 'no longer need attention after their rollbacks'];
+
 export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph[] {
   const snapshots = listLeftSnapshots(ended).map((left) =>
     buildParagraph('minor', describeLeftSnapshot(left), [], rich`${leftSnapshotAdvice}: ${left.removal}`),
@@ -189,7 +191,7 @@ function describeEnds(ended: readonly Alert[]): readonly Paragraph[] {
   const firstSchedule = ended.find(({ source }) => source !== 'machine')?.subject;
   return groupStatements(
     groupBy(ended, ({ subject }) => subject).map(
-      ([{ source, subject, key, remaining, remainingProblem, whyLeftOut }]): MachineStatement => {
+      ([{ source, subject, key, remaining, remainingProblem, whyLeftOut, isTakenBack }]): MachineStatement => {
         if (source !== 'machine')
           return {
             machine: subject === firstSchedule ? capitalize(subject) : subject,
@@ -198,7 +200,8 @@ function describeEnds(ended: readonly Alert[]): readonly Paragraph[] {
           };
         const kind = problemKinds.find((other) => key.endsWith(`/${other}`));
         const leftOut = [`is now left out, because ${whyLeftOut}`, `are now left out, because ${whyLeftOut}`] as const;
-        const ending = kind === 'unpatched' && whyLeftOut !== undefined ? leftOut : kind && endings[kind];
+        const usual = isTakenBack === true ? takenBackEnding : kind && endings[kind];
+        const ending = kind === 'unpatched' && whyLeftOut !== undefined ? leftOut : usual;
         const [one, many] = ending ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];
         if (remaining === undefined) return { machine: subject, level: 'success', predicates: [one, many] };
         const [stillOne, stillMany] =
