@@ -39,6 +39,7 @@ import type { NotificationReceiverSet } from './actions/notifications/loaded-rec
 import type { ReportWriteResult } from './actions/report-files.ts';
 import type { Shell } from '../ports/shell.ts';
 import type { OrphanedDrain, OrphanedDrainRemains } from '../model/run/orphaned-drain.ts';
+import type { RemainingWait } from '../gates/failure-limits/remaining-wait.ts';
 import type { Rejection } from '../model/rejected-versions/rejection.ts';
 import type { PackageVersionsByMachine } from '../model/rejected-versions/rejection-request.ts';
 import type { RollbackRequest } from '../model/run/rollback.ts';
@@ -374,6 +375,8 @@ export interface CliActions {
   reject(request: Pick<Rejection, 'package' | 'version' | 'machine' | 'reason'>): Promise<Rejection | undefined>;
   /** Removes rejections and returns them. */
   liftRejections(isLifted: (rejection: Rejection) => boolean): Promise<readonly Rejection[]>;
+  /** Finds what the failures of other machines still keep from this one, of the versions whose rejections have just been lifted. */
+  findRemainingWait(machine: string, lifted: readonly Rejection[]): Promise<RemainingWait | undefined>;
   readOpenProblems(): Promise<readonly MachineProblem[]>;
   /** Ends the problems of the receivers that have been removed from the configuration, and of these, which have just got a message. */
   reviewReceivers(working: readonly string[]): Promise<void>;

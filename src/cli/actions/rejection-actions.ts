@@ -1,6 +1,10 @@
 /** Implements the CLI actions that list, add and lift rejections. */
 import { addRejections, liftRejections, readRejections, RejectionListError } from '../../clients/proxmox/cluster/rejections.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
+import { readInventory } from '../../engine/inventory/inventory-file.ts';
+import { findRemainingWait } from '../../gates/failure-limits/remaining-wait.ts';
+import { findRejection } from '../../model/rejected-versions/rejection.ts';
+import { readPatchHistory } from '../../stages/os-patching/inspection/withhold-updates.ts';
 import { surveyPackageVersions } from '../../inventory/package-versions.ts';
 import { listInventoryTargets } from '../../inventory/targets.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -20,8 +24,8 @@ import { requireMachine } from '../options/machine-argument.ts';
 export function createRejectionActions(
   runtime: Runtime,
   caller: string | undefined,
-): Pick<CliActions, 'listRejections' | 'resolveRejectedMachine' | 'surveyVersions' | 'reject' | 'liftRejections'> {
-  const { shell, clock } = runtime.ports;
+): Pick<CliActions, 'listRejections' | 'resolveRejectedMachine' | 'surveyVersions' | 'reject' | 'liftRejections' | 'findRemainingWait'> {
+  const { shell, clock, store } = runtime.ports;
   return {
     listRejections: async () => {
       const list = await readRejections(shell);
@@ -37,6 +41,14 @@ export function createRejectionActions(
       if (valueOrDefault(await readRejections(shell), []).some(({ machine }) => machine === name)) return name;
       const machine = requireMachine(name, listDiscoveredMachines(runtime.config, await discoverCluster(runtime)));
       return `${machine.vmid ?? machine.name}`;
+    },
+    findRemainingWait: async (machine, lifted) => {
+      const rows = valueOrDefault(await readInventory(store), undefined)?.rows;
+      const row = rows?.find(({ vmid, name }) => String(vmid ?? name) === machine);
+      if (row?.reading === undefined) return undefined;
+      const updates = row.reading.updates.filter(({ name, to }) => findRejection(lifted, machine, name, to) !== undefined);
+      const history = await readPatchHistory(runtime.ports, await discoverCluster(runtime));
+      return findRemainingWait(row.title, { ...row.reading, updates }, history, clock.now());
     },
     surveyVersions: async ({ package: name, version, machine }) => {
       const all = listInventoryTargets(await discoverCluster(runtime), runtime.config).filter(({ row }) => row.enrolled);

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import type { RemainingWait } from '../../gates/failure-limits/remaining-wait.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { findProtectedProduct } from '../../model/packages/never-downgraded.ts';
 import {
@@ -16,6 +17,7 @@ import {
 } from '../../model/rejected-versions/rejection.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';
 import { formatShortList, pluralize } from '../../model/text/format.ts';
+import { posixQuote } from '../../model/text/posix-quote.ts';
 import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { wrapWithIndent } from '../../report/terminal/text-layout.ts';
@@ -201,5 +203,21 @@ async function lift(session: CliSession, name: string | undefined, version: stri
     );
   if (json) return session.printJson(liftedRejectionsOutput, { lifted });
   session.print(`Lifted ${pluralize(lifted.length, 'rejection')}: ${describe(lifted)}${stillRejected && `; ${stillRejected}`}.`);
-  if (machine !== undefined) session.print('The next run can install that. Until then, status may still show its old advice.');
+  if (machine === undefined) return;
+  const hasOthers = before.some((rejection) => rejection.automatic === true && rejection.machine !== machine);
+  const wait = hasOthers ? await actions.findRemainingWait(machine, lifted) : undefined;
+  if (wait === undefined) session.print('The next run can install that. Until then, status may still show its old advice.');
+  else session.print(formatRemainingWait(wait, session.textOptions().width));
+}
+
+function formatRemainingWait({ title, others, sparesAutomaticRollback }: RemainingWait, width: number): string {
+  const consequence = sparesAutomaticRollback
+    ? `The next run installs it only if ${title} has an automatic rollback.`
+    : `Runs therefore keep it from ${title} too.`;
+  const text = `Some or all of that is still rejected on ${formatShortList(others.map((other) => other.title))}. ${consequence}`;
+  return [
+    ...wrapWithIndent('', text, width),
+    'To lift that too, and let runs install it there as well:',
+    ...others.map((other) => `    ${cmd`proxroll reject --lift --machine ${other.guest?.vmid ?? posixQuote(other.title)}`}`),
+  ].join('\n');
 }

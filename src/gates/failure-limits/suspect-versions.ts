@@ -104,7 +104,7 @@ export function describeSuspectRestart(machine: string, suspects: readonly Suspe
   };
 }
 
-function findHeldSuspect(
+export function findHeldSuspect(
   { name, to }: Version,
   isFix: boolean,
   suspicions: readonly Suspicion[],
