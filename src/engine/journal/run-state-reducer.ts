@@ -224,7 +224,7 @@ function reduceEvent(
       if (event.rebootCalledOff === true && event.change.kind === 'osds-stopped')
         holdStepWithoutEvents(steps, buildNodeStepId(event.change.node, 'reboot'), true);
       if ('vmid' in event.change)
-        state.returned.push({ change: event.change, atMs: at, ...omitUndefined({ keptRunning: event.keptRunning }) });
+        state.returned.push({ change: event.change, atMs: at, ...omitUndefined({ keptRunning: event.keptRunning, gone: event.gone }) });
       return {
         temporaryChanges: withoutChange(state.temporaryChanges, event.change),
         warnings: withoutStillStoppedWarnings(state.warnings, event),

@@ -118,6 +118,7 @@ export interface ReturnedGuest {
   readonly change: TemporaryGuestChange;
   readonly atMs: number;
   readonly keptRunning?: true;
+  readonly gone?: true;
 }
 
 /** A move by the HA manager. Without `to`, a container went down but was not seen on another node. */

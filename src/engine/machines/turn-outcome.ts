@@ -30,6 +30,8 @@ import {
 import { getMachinePatchSteps } from '../turns/turn-steps.ts';
 import { formatMachineRetryCommand } from '../turns/retry-command.ts';
 import { getInstalledPackages, getRestartStatus, withAddedPackages, hasRollbackBegun } from '../turns/machine-changes.ts';
+import { judgeFailedRollback } from '../outcome/turn-result.ts';
+import { waitForDuration } from '../waiting/wait.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
 import { listPendingRestartNotes } from './late-restart.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
@@ -303,6 +305,9 @@ export function revertChangesOfMachine(machine: string, context: RunContext): Pr
   return revertTemporaryChanges(changes, context);
 }
 
+/** A guest's cluster-wide status lags by up to ten seconds. */
+const guestStatusLagMs = 15_000;
+
 /** Reverts the temporary changes that were made for the machine, and records the machine as failed. */
 async function endFailedTurn(
   step: MachineStep,
@@ -334,6 +339,9 @@ async function endFailedTurn(
     ...blame,
     ...toNoteFields(left),
   });
+  // Such a run ends right after the guest's start, and the inspection that follows it would still find the guest listed as stopped.
+  const outcome = judgeFailedRollback(node, context.state());
+  if (outcome === 'started' || outcome === 'started-unchanged') await waitForDuration(guestStatusLagMs, context);
 }
 
 async function listRestartNotesAfterFailure(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {

@@ -1,5 +1,8 @@
 /** Decides in which condition an ended run has left a machine. */
 import type { TurnResult } from '../../model/records/machine-record.ts';
+import { isBackupName } from '../../model/records/rollback-snapshots.ts';
+import type { FailedRollbackOutcome } from '../../model/records/turn-facts.ts';
+import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
 import { wasRolledBack, hasRollbackBegun } from '../turns/machine-changes.ts';
 import { hasTurnFailed, isUnhealthyAtEnd } from './outcome.ts';
@@ -19,7 +22,7 @@ export function judgeTurn(machine: string, state: RunState): TurnResult | undefi
   const isVerified = steps.some(({ step, status }) => status === 'done' && isStepOfKind(step, 'prove', 'rejoin'));
   if (state.guestRollback?.title === machine) {
     if (!hasRollbackBegun(machine, state)) return turn && 'skipped';
-    if (!isVerified) return 'damaged';
+    if (!isVerified) return judgeFailedRollback(machine, state) === 'started-unchanged' ? 'skipped' : 'damaged';
     return wasRolledBack(machine, state) ? 'rolled-back' : 'failed';
   }
   if (turn === undefined) {
@@ -34,6 +37,25 @@ export function judgeTurn(machine: string, state: RunState): TurnResult | undefi
   if (!hasChanged) return turn.isCutShort === true || turn.givenUp === true || isVerified ? 'failed-unchanged' : 'skipped';
   if (!isVerified && !isOnlyRebootLeft(machine, state)) return 'damaged';
   return wasRolledBack(machine, state) ? 'rolled-back' : 'failed';
+}
+
+/**
+ * Decides how a failed rollback that a person has asked for has left its guest, whatever the cause was.
+ *
+ * @returns `undefined` unless such a rollback of this machine has failed.
+ */
+export function judgeFailedRollback(machine: string, state: RunState): FailedRollbackOutcome | undefined {
+  const { guestRollback: rollback, nodesDone, returned, temporaryChanges } = state;
+  const hasFailed = nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn));
+  if (rollback?.title !== machine || !hasFailed || wasRolledBack(machine, state)) return undefined;
+  const { vmid } = rollback.guest;
+  const { change, gone, keptRunning } =
+    returned.filter((one) => one.change.vmid === vmid && one.change.kind === 'guest-stopped').at(-1) ?? {};
+  if (change?.kind !== 'guest-stopped' || gone === true || keptRunning === true) return 'unknown';
+  if (listVmidsAwaitingStart(temporaryChanges).includes(vmid) || isUnhealthyAtEnd(machine, state)) return 'unknown';
+  // A restore leaves the present disks alone until it is complete. A rollback to a snapshot changes them one by one.
+  const isRestoreUndone = isBackupName(rollback.snapshot) && change.restore === undefined && change.isRestored !== true;
+  return isRestoreUndone || !hasRollbackBegun(machine, state) ? 'started-unchanged' : 'started';
 }
 
 function listSteps(machine: string, state: RunState): readonly StepState[] {

@@ -5,8 +5,15 @@ import { listLeftOutUpdates, withholdingTexts } from '../../model/rejected-versi
 import { getNoUpgradeSkipReason, isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { formatMachineRetryCommand } from '../turns/retry-command.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
-import { addUnfinishedWork, addUnverifiedTurn, type UnfinishedWork } from '../../model/records/turn-facts.ts';
+import {
+  addUnfinishedWork,
+  addUnverifiedTurn,
+  type Fault,
+  type UnfinishedWork,
+  type UnverifiedTurn,
+} from '../../model/records/turn-facts.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
+import { judgeFailedRollback } from '../outcome/turn-result.ts';
 import { hasTurnFailed, isUnhealthyAtEnd } from '../outcome/outcome.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
 import { hasDownloadFailed, hasRefreshFailed, type UnpatchedCauses, listUnpatchedCauses } from '../outcome/unpatched-machines.ts';
@@ -77,16 +84,30 @@ export function updateDoubt(record: MachineRecord, state: RunState): MachineReco
   return { ...advised, unverified: addUnverifiedTurn(record.unverified, { ...fault, ...suspects, title, verdict: 'doubtful' }) };
 }
 
-/** A person's rollback that has failed leaves a doubt, which holds the snapshot for another attempt. */
+/**
+ * A person's rollback that has failed leaves a doubt, which holds the snapshot for another attempt. If an earlier problem holds it already,
+ * that problem stays, and names the failure.
+ */
 export function updateFailedRollback(record: MachineRecord, state: RunState): MachineRecord {
-  const [{ title }, { guestRollback: rollback, nodesDone }] = [record, state];
-  if (rollback?.title !== title || wasRolledBack(title, state) || !nodesDone.some((turn) => turn.node === title && hasTurnFailed(turn)))
-    return record;
-  const isHeld = listCopiesHeldForDamage(record).some(({ name }) => name === rollback.snapshot);
-  if (isHeld || record.unverified?.some(({ run }) => run === state.run) === true) return record;
+  const [{ title }, { guestRollback: rollback }] = [record, state];
+  if (rollback === undefined || judgeFailedRollback(title, state) === undefined) return record;
+  if (record.unverified?.some(({ run }) => run === state.run) === true) return record;
   const { fault, advised } = describeTurn(listFailureNotes(title, state), undefined, record, state);
-  const doubt = { ...fault, title, advice: toAdviceSteps(formatDoubtAdvice(`${rollback.guest.vmid}`)), copies: [rollback.snapshot] };
-  return { ...advised, unverified: addUnverifiedTurn(record.unverified, { ...doubt, verdict: 'doubtful', isRollbackWanted: true }) };
+  const isEarlierAttempt = ({ isRollbackWanted, copies }: UnverifiedTurn): boolean =>
+    isRollbackWanted === true && copies.includes(rollback.snapshot);
+  const others = record.unverified?.filter((turn) => !isEarlierAttempt(turn));
+  if (listCopiesHeldForDamage({ ...record, unverified: others }).some(({ name }) => name === rollback.snapshot))
+    return { ...record, unverified: others?.map((turn) => (turn.copies.includes(rollback.snapshot) ? withSetback(turn, fault) : turn)) };
+  const advice = [...fault.advice, ...toAdviceSteps(formatDoubtAdvice(`${rollback.guest.vmid}`))];
+  const doubt = { ...fault, title, advice, copies: [rollback.snapshot] };
+  return { ...advised, unverified: addUnverifiedTurn(others, { ...doubt, verdict: 'doubtful', isRollbackWanted: true }) };
+}
+
+/** The advice of the failed rollback comes first, because repeating it unchanged would fail again. */
+function withSetback(turn: UnverifiedTurn, { cause, advice }: Fault): UnverifiedTurn {
+  if (turn.brief === undefined) return turn;
+  const earlier = turn.advice.filter((step) => !advice.some(({ text, command }) => text === step.text && command === step.command));
+  return { ...turn, brief: { ...turn.brief, setback: `its rollback has failed: ${cause}` }, advice: [...advice, ...earlier] };
 }
 
 function findFault(title: string, state: RunState): UnpatchedCauses | undefined {

@@ -3,9 +3,9 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import type { MachineStepName } from '../../model/plan/machine-steps.ts';
 import type { TurnBrief } from '../../model/records/turn-facts.ts';
-import type { Cause, CauseCode } from '../../model/run/cause.ts';
+import { formatCauseWithoutAdvice, type Cause, type CauseCode } from '../../model/run/cause.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { judgeTurn } from '../outcome/turn-result.ts';
+import { judgeFailedRollback, judgeTurn } from '../outcome/turn-result.ts';
 import { wasRolledBack } from '../turns/machine-changes.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
 import { isStepOfKind } from '../turns/turn-progress.ts';
@@ -20,16 +20,19 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
   const limit = first.code === 'restart.due' ? findNodeLimit(state, title) : undefined;
   if (limit !== undefined) return describeSkippedReboot(limit);
   const advised = notes.find(({ advice, copy }) => advice !== undefined && copy === undefined);
+  const failedRollback = judgeFailedRollback(title, state);
+  const later = advised === first || advised?.code === 'turn.undone' ? undefined : advised;
   return {
     headline: first.headline,
     ...omitUndefined({
       evidence: first.evidence || undefined,
       symptoms: first.symptoms,
-      setback: advised === first || advised?.code === 'turn.undone' ? undefined : advised?.headline,
+      setback: later && (failedRollback === undefined ? later.headline : formatCauseWithoutAdvice(later)),
       wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || undefined,
       isUnchanged: judgeTurn(title, state) === 'failed-unchanged' || undefined,
       wasVerified: wasVerifiedAfterFailure(title, state) || undefined,
       isUpdateCleared: state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === false) || undefined,
+      failedRollback,
       rollback: findRollback(title, state),
     } as const),
   };

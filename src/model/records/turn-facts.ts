@@ -10,6 +10,10 @@ export type Fault = Readonly<z.infer<typeof faultSchema>>;
 /** The parts of the `evidence` beside it. Releases up to 0.9.0 did not store them, so their evidence counts as one symptom. */
 const symptomsSchema = z.array(z.string()).readonly().optional();
 
+/** `started` means that the guest was seen to run again, and `started-unchanged` that it is also known to have kept its data. */
+const failedRollbackSchema = z.enum(['started-unchanged', 'started', 'unknown']);
+export type FailedRollbackOutcome = z.infer<typeof failedRollbackSchema>;
+
 const turnBriefSchema = z.object({
   /** The turn's first cause. */
   headline: z.string(),
@@ -33,6 +37,8 @@ const turnBriefSchema = z.object({
   unusedUpdate: z.object({ description: z.string(), hasCopy: z.boolean() }).optional(),
   /** True if nothing has failed, but a person has taken the update back. */
   isTakenBack: z.literal(true).optional(),
+  /** Set if the turn is a rollback that a person has asked for, and that has failed. */
+  failedRollback: failedRollbackSchema.optional(),
   /** The period whose writes a rollback has discarded, and the updates that it has taken back. */
   rollback: z
     .object({ fromMs: z.number(), toMs: z.number(), updateCount: z.number(), hasSecurityFix: z.literal(true).optional() })

@@ -1,5 +1,6 @@
 /** Words the end of a run: what is down, what else needs the owner, and one line for what went well. */
-import type { RunState } from '../../engine/journal/run-state.ts';
+import type { MachinePatchOutcome, RunState } from '../../engine/journal/run-state.ts';
+import { judgeFailedRollback } from '../../engine/outcome/turn-result.ts';
 import { hasRunFailures, hasTurnFailed, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
 import { listSkippedMachines } from '../../engine/outcome/skipped-machines.ts';
 import { listUnpatchedMachines, isSkipExpected } from '../../engine/outcome/unpatched-machines.ts';
@@ -9,6 +10,8 @@ import { listProblemCauses } from '../../model/health/health.ts';
 import { needsAttention, type Paragraph, type ParagraphLevel } from '../../model/notifications/paragraph.ts';
 import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
+import { isSavedState } from '../../model/records/guest-copy.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatCauseWithoutAdvice, listCauses, toRemark, type Cause } from '../../model/run/cause.ts';
 import { listRemainingCauses, ranOnlyUpdateCommand } from '../../model/run/event.ts';
@@ -19,7 +22,7 @@ import { cmd, type RichText } from '../../model/text/rich-text.ts';
 import { formatDrainOutcome } from '../../report/status/drain-status.ts';
 import { buildMachineStatusRows } from '../../report/status/machine-rows.ts';
 import { formatPastTime } from '../../report/status/past-times.ts';
-import { getShortName } from '../../report/status/problem-text.ts';
+import { describeFailedRollback, getShortName } from '../../report/status/problem-text.ts';
 import { formatMachineCounts, groupCompletedWork } from '../../report/status/results.ts';
 import { describeChangesLeft, describeStoppedGuests, describeUnlocks, describeWarnings } from './leftovers.ts';
 import { buildStatement, describeEarlierProblems, groupStatements, stateProblems, type MachineStatement } from './problems.ts';
@@ -33,9 +36,10 @@ export function describeResult(
   problems: readonly MachineProblem[],
   otherRuns: readonly Paragraph[] = [],
 ): readonly Paragraph[] {
+  // The turn of a failed rollback has all the ways in which it can succeed, of which the doubt that it leaves shows only the first.
   const own = groupBy(
     problems
-      .filter(({ run, kind, machine }) => run === state.run && !(kind === 'doubt' && hasRequestedRollbackFailed(machine, state)))
+      .filter(({ run, kind, machine }) => run === state.run && !(kind === 'doubt' && judgeFailedRollback(machine, state) !== undefined))
       .sort((a, b) => Number(isReported(b)) - Number(isReported(a))),
     ({ machine }) => machine,
   ).map(([worst]) => worst);
@@ -89,12 +93,6 @@ export function summarizeRun(state: RunState): readonly string[] {
     ...summarizeSuccess(state, unhealthy, isIncomplete || earlyEnd.length > 0),
     ...(state.targets === undefined ? [] : [`It covered ${describeTargets(state.targets)}`]),
   ];
-}
-
-/** The turn of such a rollback knows how it can succeed, which the doubt that it leaves does not. */
-function hasRequestedRollbackFailed(machine: string, state: RunState): boolean {
-  const hasFailed = state.nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn));
-  return state.guestRollback?.title === machine && hasFailed && !wasRolledBack(machine, state);
 }
 
 function isReported({ isUnwatched, dismissal }: MachineProblem): boolean {
@@ -171,6 +169,7 @@ const predicates = {
   displaced: ['is not where it was planned', 'are not where they were planned'],
   failed: ['could not be updated', 'could not be updated'],
   notRolledBack: ['was not rolled back', 'were not rolled back'],
+  failedAfterRollback: ['had a failure after its rollback', 'had a failure after their rollback'],
   skipped: ['was not patched', 'were not patched'],
   restart: ['still needs a restart', 'still need a restart'],
   unfinished: ['has work left', 'have work left'],
@@ -188,6 +187,17 @@ function stateCauses(
   const advice = own.find((cause) => cause.advice !== undefined)?.advice ?? remedy;
   const wording = predicates[isRestart && causes.length > 0 ? 'restart' : condition];
   return buildStatement(machine, level, wording, own.map(formatCauseWithoutAdvice), advice);
+}
+
+function stateFailedRollback(turn: MachinePatchOutcome, state: RunState): MachineStatement {
+  const saved = state.copyChecks?.find(({ subject, copy }) => subject === turn.node && copy.run === state.run && isSavedState(copy))?.copy;
+  const facts = omitUndefined({
+    failedRollback: judgeFailedRollback(turn.node, state),
+    savedUntilMs: saved?.retention?.untilMs,
+    isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
+  } as const);
+  const outcome = describeFailedRollback(facts, state.lastAtMs).map(toRemark);
+  return stateCauses(turn.node, 'important', 'notRolledBack', [...listRemainingCauses(turn), ...outcome]);
 }
 
 function listFinalFindings({ after, unhealthy = [], temporaryChanges }: RunState): readonly MachineStatement[] {
@@ -214,7 +224,8 @@ function listUnfinishedWork(state: RunState): readonly MachineStatement[] {
     ...state.nodesDone
       .filter((turn) => hasTurnFailed(turn) || listRemainingCauses(turn).length > 0)
       .map((turn) => {
-        const failure = hasRequestedRollbackFailed(turn.node, state) ? 'notRolledBack' : 'failed';
+        if (judgeFailedRollback(turn.node, state) !== undefined) return stateFailedRollback(turn, state);
+        const failure = state.guestRollback?.title === turn.node ? 'failedAfterRollback' : 'failed';
         const condition = hasTurnFailed(turn) ? failure : wasTurnSkipped(turn, state) ? 'skipped' : 'unfinished';
         const mayBeDown = turn.failed === true && (turn.packages > 0 || turn.rebooted) && !wasRolledBack(turn.node, state);
         return stateCauses(turn.node, mayBeDown ? 'urgent' : 'important', condition, listRemainingCauses(turn));

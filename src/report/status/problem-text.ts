@@ -46,6 +46,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
     facts.unusedUpdate && `the first suspect is ${facts.unusedUpdate.description}`,
     describeMissingFix(problem, nowMs),
     describeConsequence(problem, nowMs),
+    ...describeFailedRollback(facts, nowMs),
   ].flatMap((text) => text || []);
   const advice = addRetryAdvice(chooseAdvice(problem, nowMs), problem).map((step) => endWaiting(step, problem, nowMs));
   return {
@@ -85,6 +86,7 @@ function judgeCondition(problem: MachineProblem, forms: Grammar): readonly [stri
       if (facts.code === 'hook.failed' && facts.rollback === undefined) return [`${has} a hook that failed`, 'none'];
       return [describeFailedUpdate(problem, forms), 'none'];
     case 'doubt':
+      if (facts.failedRollback !== undefined) return [`${was} not rolled back`, 'none'];
       return [`may be broken after ${its} ${facts.rollback === undefined ? 'update' : 'rollback'}`, 'none'];
     case 'unpatched':
       // "Needs a restart" would invite the very reboot that the obstacle makes unsafe.
@@ -107,7 +109,8 @@ function judgeCondition(problem: MachineProblem, forms: Grammar): readonly [stri
 }
 
 function describeFailedUpdate(problem: MachineProblem, { was, lacks, works }: Grammar): string {
-  const { isTakenBack, missingFix } = problem.facts ?? {};
+  const { isTakenBack, missingFix, failedRollback } = problem.facts ?? {};
+  if (failedRollback !== undefined) return `${was} not rolled back`;
   const lack = missingFix?.isCertain === true ? `, but ${lacks} security fixes` : '';
   if (isTakenBack === true) return `${was} rolled back on request${lack}`;
   return worksAfterRollback(problem) ? `${was} rolled back and ${works}${lack}` : 'could not be updated';
@@ -118,6 +121,10 @@ function judgeDamage(problem: MachineProblem, { is, has, needs, its }: Grammar):
   if (facts.state === 'stopped') return [`${is} down`, 'down'];
   if (facts.state === 'autostart-off') return ['will not start at boot', 'waits'];
   if (isOnlyHalfInstalled === true) return [`${has} half-installed packages`, 'waits'];
+  if (facts.failedRollback !== undefined)
+    return isDown(problem)
+      ? [`${is} down after ${its} failed rollback`, 'down']
+      : [`may need repair after ${its} failed rollback`, 'waits'];
   if (isDown(problem))
     return [facts.rollback === undefined ? `${is} down after ${its} update` : `${is} still down after ${its} rollback`, 'down'];
   if (facts.code === 'host.silent') return [`stopped answering during ${its} update`, 'down'];
@@ -125,8 +132,8 @@ function judgeDamage(problem: MachineProblem, { is, has, needs, its }: Grammar):
 }
 
 /** A node that fails its verification usually still runs its guests. */
-function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state, wasFoundDown } = {} }: MachineProblem): boolean {
-  if (kind !== 'damage' || isOnlyHalfInstalled === true) return false;
+function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state, wasFoundDown, failedRollback } = {} }: MachineProblem): boolean {
+  if (kind !== 'damage' || isOnlyHalfInstalled === true || failedRollback === 'started') return false;
   return (
     code === 'reboot.deadline' || (vmid !== undefined && (code === 'rejoin.deadline' || wasFoundDown === true || state === 'failed-later'))
   );
@@ -139,10 +146,10 @@ function describeCause(problem: MachineProblem): string {
     vmid,
     faultyPool,
     evidence: present,
-    facts: { code, headline = summary, evidence, symptoms, presentSymptom } = {},
+    facts: { code, headline = summary, evidence, symptoms, presentSymptom, failedRollback } = {},
   } = problem;
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
-  if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined)
+  if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined || failedRollback !== undefined)
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
   if (faultyPool !== undefined) return headline;
   // The later symptoms of a verification mostly follow from the first. `proxroll updates VMID` lists them all.
@@ -177,8 +184,24 @@ function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: Mach
     return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${savedUntilMs === undefined ? 'lost' : saved}`;
   if (isUnconfirmed === true) return setback ?? 'it has not been checked since, so see whether it works';
   if (setback === undefined && facts.wasVerified === true && facts.isUnverified !== true) return 'it passed its verification afterwards';
-  const isNews = kind === 'damage' && evidence !== undefined && code !== 'rejoin.deadline' && facts.state !== 'failed-later';
+  const isInCause = (code === 'rejoin.deadline' && facts.failedRollback === undefined) || facts.state === 'failed-later';
+  const isNews = kind === 'damage' && evidence !== undefined && !isInCause;
   return setback ?? (isNews ? `the last check found that ${quote(evidence)}` : undefined);
+}
+
+/** Says how a rollback that a person has asked for has left the guest, as far as that is known. */
+export function describeFailedRollback({ failedRollback, savedUntilMs, isSavePartial }: ProblemFacts, nowMs: number): readonly string[] {
+  if (failedRollback === undefined) return [];
+  const starts = {
+    'started-unchanged': ['it was started again with its present data'],
+    started: ['it was started again, but its disks may be partly rolled back'],
+    unknown: [],
+  };
+  const saved = isSavePartial === true ? 'partly saved' : 'saved';
+  return [
+    ...starts[failedRollback],
+    ...(savedUntilMs === undefined ? [] : [`its state from before the attempt is ${saved} until ${formatPastTime(savedUntilMs, nowMs)}`]),
+  ];
 }
 
 export function formatDetailsCommand({ machine, vmid }: MachineProblem): string {
@@ -208,10 +231,12 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   // A command that discards data is shown only together with its alternatives.
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
     return [{ text: 'to see what to do, run', command: showAll }];
+  const dismiss = `proxroll dismiss ${vmid}`;
+  const acceptance = { text: 'to accept it as it is, run', command: dismiss };
+  if (kind === 'doubt' && facts.failedRollback !== undefined) return [...first, acceptance];
   if (kind !== 'doubt' || facts.wayBack === undefined || !mayGoingBackHelp(problem)) return first;
   const wayBack = adviseWayBack(`${vmid}`, facts.wayBack, nowMs);
-  const dismiss = `proxroll dismiss ${vmid}`;
-  const others = first.map((step) => (step.command === dismiss ? { text: 'to accept it as it is, run', command: dismiss } : step));
+  const others = first.map((step) => (step.command === dismiss ? acceptance : step));
   return [{ ...wayBack, text: `check that it works. If it does not, ${wayBack.text}` }, ...others];
 }
 
@@ -270,9 +295,12 @@ function isWayBackBest(problem: MachineProblem): boolean {
 }
 
 /** Going back helps only against the update's own damage, and only if it has not just been tried. */
-function mayGoingBackHelp({ faultyPool, facts: { rollback, setback, isUpdateCleared, unusedUpdate } = {} }: MachineProblem): boolean {
+function mayGoingBackHelp({
+  faultyPool,
+  facts: { rollback, failedRollback, setback, isUpdateCleared, unusedUpdate } = {},
+}: MachineProblem): boolean {
   if (unusedUpdate?.hasCopy === true) return true;
-  return [faultyPool, rollback, setback, isUpdateCleared].every((obstacle) => obstacle === undefined);
+  return [faultyPool, rollback, failedRollback, setback, isUpdateCleared].every((obstacle) => obstacle === undefined);
 }
 
 /** Returns true if a refresh has confirmed the damage of a failed update, and no command is known that repairs it. */

@@ -139,6 +139,47 @@ for (const option of ['', ' --no-save'])
       assert.equal(observe().hasUpdate, false);
     });
 
+for (const [title, spec] of [
+  ['guest', {}],
+  ['HA guest', { ha: { state: 'started' } }],
+] as const)
+  test(`says why a restore has failed, and does not call the ${title} down that runs again`, async () => {
+    const { site, guest, call } = await patchOvernight(spec, { breaks: false });
+    guest.restoreFaults.push('is-killed', 'is-truncated');
+    await call('rollback 110 --yes', 6);
+    const result = await call('rollback 110 --yes', 6);
+    const mail = JSON.stringify(site.messages.at(-1));
+    for (const text of [result, mail, await call('status', 6), await call('report')]) {
+      assert.match(text, /films was not rolled back.*could not be restored.*premature end/);
+      assert.match(text, /It was started again with its present data.*Its state from before the attempt is saved until/);
+      assert.match(text, /If the backup is damaged, restore another one/);
+      assert.doesNotMatch(text, /films is down|is not running|could not be updated|To undo the update/);
+    }
+    await call('rollback 110 --yes', 0);
+    assert.doesNotMatch(await call('status'), /was not rolled back/);
+  });
+
+test('a guest that was broken before its failed restore keeps that problem', async () => {
+  const { guest, call } = await patchOvernight();
+  guest.restoreFaults.push('is-truncated');
+  assert.match(await call('rollback 110 --yes', 6), /films was not rolled back.*It was started again with its present data/);
+  const status = await call('status', 6);
+  assert.match(status, /films is down after its update .* service films.service is not running/);
+  assert.match(status, /Its rollback has failed.*premature end.*If the backup is damaged, restore another one/);
+});
+
+test('a guest that does not start after its failed restore is down', async () => {
+  const { guest, call, onRestore } = await patchOvernight({}, { breaks: false });
+  guest.restoreFaults.push('is-truncated');
+  onRestore(1000, () => void (guest.failsToStart = true));
+  for (const text of [await call('rollback 110 --yes', 6), await call('status', 6)]) {
+    assert.match(text, /films is down/);
+    assert.doesNotMatch(text, /started again with|It was started again|To undo the update/);
+  }
+  assert.equal(guest.up, false);
+  assert.match(await call('report'), /premature end/);
+});
+
 test('keeps the record of a guest whose unfinished restore has taken its name, and prints commands that bring it back', async () => {
   const { program, world, node, guest, call, observe, onRestore } = await patchOvernight();
   const before = observe();

@@ -229,3 +229,13 @@ test('`changes` says why a kept snapshot stays, and until when', async () => {
   const { call } = await patchOvernight('snapshot: true', { storage: 'thin' }, false);
   assert.match(await call('changes'), /ct 110 \(wiki\), for taking its update back \(kept until 2026-03-05 03:00 UTC\), on its node/);
 });
+
+test('names the failure of a rollback to a snapshot, and does not vouch for the data of the guest', async () => {
+  const { guest, call } = await patchOvernight('snapshot: true', { storage: 'thin' }, false);
+  guest.failingSnapshotOperations.set('rollback', 9);
+  for (const text of [await call('rollback wiki --yes', 6), await call('status', 6)]) {
+    assert.match(text, /wiki is down/);
+    assert.doesNotMatch(text, /down after its update|with its present data|To undo the update/);
+  }
+  assert.equal(guest.up, false);
+});
