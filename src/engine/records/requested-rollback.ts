@@ -50,7 +50,10 @@ function addMissingWork(
     });
   if (suspects.some(mayBeSecurityFix))
     added.push({ ...fault, work: 'packages', cause: `it lacks security fixes since a requested rollback${set}` });
-  const marked = added.map((work): UnfinishedWork => ({ ...work, brief: { headline: work.cause, isTakenBack: true } }));
+  const marked = added.map((work): UnfinishedWork => ({
+    ...work,
+    brief: { headline: work.cause, isTakenBack: true, ...(work.work === 'packages' ? { takenBackSet: formatSuspectSet(suspects) } : {}) },
+  }));
   return { ...record, unfinished: marked.reduce(addUnfinishedWork, record.unfinished) };
 }
 

@@ -1,6 +1,6 @@
 /** Records what a turn has left unverified or unfinished, and ends the unfinished work that it has done. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isSecurityUpdate } from '../../model/packages/package-set.ts';
+import { isSecurityUpdate, type WithheldUpdate } from '../../model/packages/package-set.ts';
 import { listLeftOutUpdates, withholdingTexts } from '../../model/rejected-versions/rejection-text.ts';
 import { getNoUpgradeSkipReason, isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { formatMachineRetryCommand } from '../turns/retry-command.ts';
@@ -56,7 +56,7 @@ export function updateFaults(record: MachineRecord, state: RunState): MachineRec
     (work) =>
       (work.result === 'skipped' && skip !== undefined) ||
       isRestartStillWithheld(work, record.title, state) ||
-      !hasWorkSucceeded(work, record, state),
+      !(hasWorkSucceeded(work, record, state) || isReplacedByWait(work, record, state)),
   );
   const { unconfirmedSchedule, ...confirmed } = record;
   if (skip === undefined) return { ...(unconfirmedSchedule === findSchedule(state) ? confirmed : record), unfinished };
@@ -124,16 +124,26 @@ function findFault(title: string, state: RunState): UnpatchedCauses | undefined 
 
 /** An update that has broken other machines keeps this one's problem open. A security fix also opens one. */
 function findWaitForOtherMachines(record: MachineRecord, state: RunState): Pick<UnpatchedCauses, 'causes' | 'remedy'> | undefined {
-  const set = findMachinePlan(record.title, state)?.set;
-  const reason =
-    set === undefined ? state.plan?.skippedMachines.find(({ subject }) => subject === record.title) : getNoUpgradeSkipReason(set);
-  const withheld = reason?.failedElsewhere;
+  const withheld = findUpdatesFailedElsewhere(record.title, state);
   const wasSkipped = record.unfinished?.some(({ result }) => result === 'skipped') === true;
   if (withheld === undefined || (!wasSkipped && !withheld.some(isSecurityUpdate))) return undefined;
   return {
     causes: listLeftOutUpdates({ withheld }).flatMap((why) => listSkipCauses({ why })),
     remedy: withholdingTexts['failed-elsewhere'].describeRemedy(undefined),
   };
+}
+
+function findUpdatesFailedElsewhere(title: string, state: RunState): readonly WithheldUpdate[] | undefined {
+  const set = findMachinePlan(title, state)?.set;
+  const reason = set === undefined ? state.plan?.skippedMachines.find(({ subject }) => subject === title) : getNoUpgradeSkipReason(set);
+  return reason?.failedElsewhere;
+}
+
+/** Once the rejections of a requested rollback are lifted, the wait for other machines is all that keeps its updates away. */
+function isReplacedByWait({ work, brief }: UnfinishedWork, record: MachineRecord, state: RunState): boolean {
+  if (work !== 'packages' || brief?.isTakenBack !== true || findWaitForOtherMachines(record, state) === undefined) return false;
+  const waiting = findUpdatesFailedElsewhere(record.title, state)?.map(getVersionKey) ?? [];
+  return record.harmfulUpdate?.versions.every((version) => waiting.includes(version)) === true;
 }
 
 /** A node that waits for its reboot is not patched by installing another fix. */

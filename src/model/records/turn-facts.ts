@@ -37,6 +37,8 @@ const turnBriefSchema = z.object({
   unusedUpdate: z.object({ description: z.string(), hasCopy: z.boolean() }).optional(),
   /** True if nothing has failed, but a person has taken the update back. */
   isTakenBack: z.literal(true).optional(),
+  /** Names or counts those updates, if a security fix is among them. */
+  takenBackSet: z.string().optional(),
   /** Set if the turn is a rollback that a person has asked for, and that has failed. */
   failedRollback: failedRollbackSchema.optional(),
   /** The period whose writes a rollback has discarded, and the updates that it has taken back. */

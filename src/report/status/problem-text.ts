@@ -146,8 +146,10 @@ function describeCause(problem: MachineProblem): string {
     vmid,
     faultyPool,
     evidence: present,
-    facts: { code, headline = summary, evidence, symptoms, presentSymptom, failedRollback } = {},
+    facts: { code, headline = summary, evidence, symptoms, presentSymptom, failedRollback, takenBackSet, missingFix } = {},
   } = problem;
+  // Our headline already says that the guest lacks security fixes.
+  if (takenBackSet !== undefined && missingFix?.isCertain === true) return `the rollback took back ${takenBackSet}`;
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
   if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined || failedRollback !== undefined)
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
@@ -272,7 +274,8 @@ function addRetryAdvice(advice: readonly AdviceStep[], problem: MachineProblem):
     case 'rejection': {
       const next = 'runs will try the next version';
       if (isTakenBack === true) return [...advice, { text: `otherwise, ${next}` }];
-      if (!worksAfterRollback(problem)) return [...advice, ...missingFix.steps];
+      const isNew = ({ command }: AdviceStep): boolean => command === undefined || advice.every((step) => step.command !== command);
+      if (!worksAfterRollback(problem)) return [...advice, ...missingFix.steps.filter(isNew)];
       return [
         ...advice,
         {

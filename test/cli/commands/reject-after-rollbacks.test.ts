@@ -11,8 +11,13 @@ test('reports two requested rollbacks, and the lifting of their rejections', asy
   const readMail = () => owner.mails.at(-1)?.text ?? '';
   await setUp(owner);
   await owner.waitUntil(firstDay + 1);
-  await type('rollback wiki');
+  const rollback = await type('rollback wiki');
   await type('rollback media');
+
+  await t.test('says once that the guest lacks security fixes', () => {
+    assert.match(rollback, /on request, but lacks security fixes\. The rollback took back libssl3t64 3.5.4-1~deb13u1 and tzdata/);
+    assert.match(readMail(), /lacks security fixes/);
+  });
 
   await t.test('calls no requested rollback a failed update', async () => {
     assert.match(await type('updates media'), /ct 102 \(media\): rolled back on request; security updates/);
@@ -26,6 +31,18 @@ test('reports two requested rollbacks, and the lifting of their rejections', asy
     assert.doesNotMatch(text, /The next run can install/);
   });
 
+  await owner.waitUntil(firstDay + 2);
+  await t.test('advises a command once', () => {
+    assert.match(readMail(), /^media was not patched/);
+    assert.deepEqual(readMail().match(/proxroll reject.*/g), ['proxroll reject']);
+  });
+
+  await t.test('lists the guest once, without the advice about its lifted rejections', async () => {
+    const status = await type('status');
+    assert.deepEqual(status.match(/media was [^(]*\(guest 102/g), ['media was not patched (guest 102']);
+    assert.doesNotMatch(status, /reject --machine 102/);
+  });
+
   await owner.waitUntil(firstDay + 6);
   await t.test('counts the updates that were taken back in the weekly summary', () => {
     assert.match(readMail(), /6 other runs installed 4 updates that were later taken back, with 2 rollbacks\./);
@@ -35,7 +52,7 @@ test('reports two requested rollbacks, and the lifting of their rejections', asy
     assert.match(await type('reject --lift --machine 101'), /The next run can install that\./);
     await owner.waitUntil(firstDay + 7);
     assert.deepEqual(listPending(owner), {});
-    assert.match(readMail(), /wiki and media no longer need attention after their rollbacks/);
+    assert.match(readMail(), /wiki no longer needs attention after its rollback/);
     assert.doesNotMatch(readMail(), /failed update/);
   });
 });
