@@ -57,10 +57,7 @@ for (const [code, overrides, lines] of findings)
 test('the lines that guests prints fit a file that already lists a guest', async () => {
   const program = await createProgram({ guests: { 104: { kind: 'lxc', name: 'dns', on: 'pve1', memory: '1GiB', inside: {} } } });
   program.config += copyLines((await program.calls(['guests'])).out);
-  assert.match(
-    (await program.calls(['config', 'show'])).out,
-    /"101": web\n +dns: \{snapshot: if-possible, backup: shared\}\n/,
-  );
+  assert.match((await program.calls(['config', 'show'])).out, /"101": web\n +dns: \{snapshot: if-possible, backup: shared\}\n/);
 });
 
 test('finds the configuration of an uninstalled ProxPatch on the local node', async () => {
