@@ -30,7 +30,7 @@ export function describeFailuresBeforePause(state: RunState, nowMs = state.lastA
   return groupStatements(stateProblems(hasRunFailures(state) ? listProblemsOfRun(state) : [], nowMs));
 }
 
-/** Whoever sits at the terminal may be about to switch a node off, so this adds whether that is safe. */
+/** Adds whether it is safe to power off a node, because the administrator at the terminal may be about to do so. */
 export function describePauseForTerminal(state: RunState): readonly Paragraph[] {
   const drain = getDrainStatus(state);
   if (drain !== undefined && isPausedForMaintenance(state))
