@@ -62,11 +62,6 @@ const rolledBack: readonly (readonly [string, Trial, RegExp])[] = [
   ['an idle database is backed up', { inside: 'database-files: [{ path: /srv/shop.db, age: 2h }]' }, /pct restore NEW_VMID/],
   ['an idle database needs no backup', { inside: 'database-files: [{ path: /srv/a.db, age: 2h }]', patch: withoutBackup }, /not saved/],
   ['a guest without a database is backed up too', { inside: '' }, /pct restore NEW_VMID/],
-  [
-    'a guest without a database does not depend on its backup',
-    { inside: '', fault: `{ when: ${step('snapshot')} done, guest: 120, next-backup: hangs }` },
-    /not saved, because its backup did not finish within 10/,
-  ],
   ['an unreadable guest had no database', { inside: '', patch: withoutBackup, fault: unreadable }, /not saved/],
   ['its own entry waives the save', { patch: 'shop: { snapshot: true }' }, /not saved, because .* has no backup setting/],
   [
@@ -103,6 +98,7 @@ const leftToOwner: readonly (readonly [string, Trial, RegExp])[] = [
   ['no backup storage', { patch: withoutBackup }, /it has written to \/srv\/shop.db, and that cannot be saved/],
   ['an unreadable guest had a database', { patch: withoutBackup, fault: unreadable }, /it may have written to a database file/],
   ['the backup hangs', backup('hangs'), /its backup did not finish within 10/],
+  ['the backup of a guest without a database is too slow', { ...backup('hangs'), inside: '' }, /its backup did not finish within 10/],
   ['the backup is killed', backup('is-killed'), /its backup failed/],
   ['the backup vanishes', backup('vanishes'), /storage usb lists no new backup/],
   [

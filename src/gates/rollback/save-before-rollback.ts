@@ -41,11 +41,16 @@ export type SaveDecision =
   | { readonly allowed: true; readonly save: RollbackSave; readonly isRequired: boolean }
   | { readonly allowed: false; readonly why: string };
 
-/** @param databases - Is `waived` if the guest's own entry asks for the rollback. It is still saved if it can be. */
+/**
+ * A save that begins must succeed: `proxroll check` cannot foresee a slow or failing storage, so the owner relies on it.
+ *
+ * @param databases - Is `waived` if the guest's own entry asks for the rollback. It is still saved if it can be.
+ */
 export function decideAutomaticSave(possible: RollbackSave, databases: DatabaseActivity | 'waived'): SaveDecision {
   const overrun = findSaveOverrun(possible, maxAutomaticSaveMs);
   const save: RollbackSave = overrun === undefined ? possible : { kind: 'none', why: overrun };
-  if (databases === 'waived' || databases.kind !== 'written') return { allowed: true, save, isRequired: false };
+  if (databases === 'waived') return { allowed: true, save, isRequired: false };
+  if (databases.kind === 'idle') return { allowed: true, save, isRequired: save.kind !== 'none' };
   const gap = findSaveGap(save);
   return gap === undefined
     ? { allowed: true, save, isRequired: true }

@@ -17,10 +17,15 @@ test('a second snapshot needs a storage that can roll back past it', () => {
   assert.equal(canRollBackPastSnapshot('dir', true), false);
 });
 
-test('a save is required only for written databases, and not with a waiver', () => {
+test('a save that can begin must succeed, unless it is waived', () => {
   assert.deepEqual(decideAutomaticSave(backup, written), { allowed: true, save: backup, isRequired: true });
   assert.deepEqual(decideAutomaticSave(backup, 'waived'), { allowed: true, save: backup, isRequired: false });
-  assert.deepEqual(decideAutomaticSave(backup, { kind: 'idle' }), { allowed: true, save: backup, isRequired: false });
+  assert.deepEqual(decideAutomaticSave(backup, { kind: 'idle' }), { allowed: true, save: backup, isRequired: true });
+});
+
+test('a guest without database writes goes back even if no save can begin', () => {
+  const save = { kind: 'none', why: 'usb is full' } as const;
+  assert.deepEqual(decideAutomaticSave(save, { kind: 'idle' }), { allowed: true, save, isRequired: false });
 });
 
 for (const [save, why] of [

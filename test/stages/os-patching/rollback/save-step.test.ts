@@ -43,13 +43,14 @@ test('requires the save of a guest that has written to a database since its snap
   });
 });
 
-for (const [title, options] of [
-  ['its database is idle', withDatabase('2h')],
-  ['its own entry asks for the rollback', { ...withDatabase('0s'), snapshot: true }],
-] as const)
-  test(`saves a guest without depending on that if ${title}`, async () => {
-    assert.deepEqual(await decide(await createStoredGuest(options)), { kind: 'snapshot', isRequired: false });
-  });
+test('requires the save of a guest whose database is idle, because it may have written other files', async () => {
+  assert.deepEqual(await decide(await createStoredGuest(withDatabase('2h'))), { kind: 'snapshot', isRequired: true });
+});
+
+test('saves a guest without depending on that if its own entry asks for the rollback', async () => {
+  const guest = await createStoredGuest({ ...withDatabase('0s'), snapshot: true });
+  assert.deepEqual(await decide(guest), { kind: 'snapshot', isRequired: false });
+});
 
 test('refuses before the shutdown if writes to a database cannot be saved', async () => {
   await assert.rejects(decide(await createStoredGuest({ ...withDatabase('0s'), disk: 'zfs' })), {
