@@ -35,6 +35,7 @@ export class SimSystemd {
   constructor(
     program: SimulatedProgram,
     private readonly isTimerEnabled = (): boolean => true,
+    private readonly otherUnits: readonly ShellHooks[] = [],
   ) {
     this.#program = program;
     const { world, clock, disk } = program;
@@ -104,7 +105,7 @@ export class SimSystemd {
     const { world, clock, disk, http } = this.#program;
     const node = world.node(ownNode);
     if (!node.alive) return { exit: 'killed', output: '' };
-    const shell = createSimShell(world, { ownNode, hooks: [this.#hooks] });
+    const shell = createSimShell(world, { ownNode, hooks: [...this.otherUnits, this.#hooks] });
     const store = disk.open();
     let kill!: () => void;
     const killed = new Promise<'killed'>((resolve) => {

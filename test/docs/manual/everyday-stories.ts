@@ -27,6 +27,17 @@ export const everydayStories: readonly Story[] = [
     },
   },
   {
+    page: 'how-to/use-the-web-ui.md',
+    title: 'the web UI stays on while the timer patches',
+    site,
+    async play(owner) {
+      await setUp(owner);
+      await owner.follow(1);
+      await finishWithoutAlarm(owner);
+      assert.equal(JSON.parse(await owner.type('proxroll web --json')).on, true);
+    },
+  },
+  {
     page: 'how-to/change-the-times.md',
     title: 'the runs move',
     site,

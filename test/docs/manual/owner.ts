@@ -1,7 +1,8 @@
 /** Plays an owner who has run `proxroll setup` on a simulated site, and follows the examples of one page while the timers work. */
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import { createSimShell } from '../../../sim/runtime/shell.ts';
+import type { SimHttpService } from '../../../sim/runtime/http.ts';
+import { createSimShell, type ShellHooks } from '../../../sim/runtime/shell.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import type { World } from '../../../sim/world/world.ts';
 import type { CliEnvironment } from '../../../src/cli/interfaces.ts';
@@ -29,6 +30,21 @@ interface Expectation {
   readonly answers?: readonly string[];
 }
 
+const askForLogin: SimHttpService = () => ({ status: 401, headers: {}, body: '' });
+
+function simulateWebUiUnits(): ShellHooks {
+  let isOn = false;
+  return {
+    before: ({ commands }) => {
+      const [program, verb, ...words] = commands[0]?.argv ?? [];
+      if (program !== 'systemctl' || !words.some((word) => word.startsWith('proxroll-page'))) return undefined;
+      if (verb === 'enable' || verb === 'disable') isOn = verb === 'enable';
+      const state = isOn ? 'ActiveState=active\nUnitFileState=enabled\n' : 'ActiveState=inactive\nUnitFileState=disabled\n';
+      return { do: 'answer', answers: [{ exitCode: 0, stdout: verb === 'show' ? state : '', stderr: '' }] };
+    },
+  };
+}
+
 export class Owner {
   readonly world: World;
   readonly repositories: Repositories;
@@ -49,7 +65,7 @@ export class Owner {
   ) {
     this.world = program.world;
     this.repositories = new Repositories(program.world);
-    this.#systemd = new SimSystemd(program, () => this.#timer.isOn);
+    this.#systemd = new SimSystemd(program, () => this.#timer.isOn, [simulateWebUiUnits()]);
     program.caller = 'root';
     program.onTold = (receiver, message) => void this.messages.push({ receiver, message });
   }
@@ -59,7 +75,11 @@ export class Owner {
       world,
       ownNode: 'pve1',
       config: '',
-      services: { 'https://ntfy.sh': () => ({ status: 200, headers: {}, body: '{}' }) },
+      services: {
+        'https://ntfy.sh': () => ({ status: 200, headers: {}, body: '{}' }),
+        'https://127.0.0.1:8016': askForLogin,
+        'https://10.99.0.11:8016': askForLogin,
+      },
       places: {
         ...noSecrets,
         read: (file) => Promise.resolve({ text: `${owner.secrets.get(file) ?? 'a-secret-from-a-file'}\n`, mode: 0o600 }),
