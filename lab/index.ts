@@ -15,6 +15,7 @@ import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts'
 import { readCpuTimeMs, removeAbandonedLabRuns, withLabRun } from './isolation/lab-run.ts';
 import { gitInstallPackages, prepareNpmCache } from './packages/git-source.ts';
 import { buildPreviousReleasePackage, previousRelease } from './previous-release.ts';
+import { hashProofCode } from './proof-code.ts';
 import { prepareBaseFileSystem } from './rootfs.ts';
 import { readMachineCapacity, runProofsWithinCapacity } from './cli/scheduler.ts';
 import { openHostShell } from './cli/shell.ts';
@@ -213,7 +214,7 @@ async function runProofs(wanted: readonly ProofRun[], request: LabRequest, tools
   const runProof = async (run: ProofRun) => {
     const { proof, suite, options: variant, cost } = run;
     const options = ['--suite', suite, ...variant];
-    const startedMs = Date.now();
+    const [startedMs, checkpoint] = [Date.now(), getCheckpointName(run)];
     const installsFromGit = isGitInstallation(run);
     const only = variant.includes('--only') ? (variant[variant.indexOf('--only') + 1]?.split(',') ?? []) : [];
     const { exitCode, workedMs } = await downloadProofDependencies({ ...request, command: proof, suite, only, installsFromGit }, tools)
@@ -225,7 +226,7 @@ async function runProofs(wanted: readonly ProofRun[], request: LabRequest, tools
       .catch(reportLabFailure);
     const [took, worked] = [Date.now() - startedMs, workedMs].map((ms) => Math.round(ms / 1_000));
     const result = `lab ${proof} ${options.join(' ')}: ${took} s, ${worked} s of work`;
-    const hasPassed = exitCode === 0 && !stop.aborted && recordPass(getCheckpointName(run));
+    const hasPassed = exitCode === 0 && !stop.aborted && isUnchanged(run, checkpoint) && recordPass(checkpoint);
     const line = hasPassed ? `  ok      ${result}` : `  FAILED  ${result}, exit code ${exitCode}`;
     if (!hasPassed) failed++;
     summary.push(line);
@@ -247,7 +248,14 @@ function isGitInstallation({ options }: ProofRun): boolean {
 function getCheckpointName(run: ProofRun): string {
   const git = (...args: readonly string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim();
   const source = isGitInstallation(run) && git('status', '--porcelain') !== '' ? [git('rev-parse', 'HEAD^{tree}')] : [];
-  return ['lab', run.proof, '--suite', run.suite, ...run.options, ...source].join(' ');
+  const code = hashProofCode(fileURLToPath(new URL('.', import.meta.url)), run.proof);
+  return ['lab', run.proof, '--suite', run.suite, ...run.options, ...source, `(${code})`].join(' ');
+}
+
+function isUnchanged(run: ProofRun, checkpoint: string): boolean {
+  if (getCheckpointName(run) === checkpoint) return true;
+  console.log(`${run.proof} does not count, because its files have changed while it ran. Start ./build.sh test all again.`);
+  return false;
 }
 
 interface LabResult {
