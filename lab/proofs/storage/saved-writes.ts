@@ -87,9 +87,9 @@ function attachGuest(guest: SqliteGuest, pool: AttachedPool): () => void {
   };
 }
 
-const command = String.raw`(?:lvcreate|lvremove|mount|umount|pct) [^;\n]+`;
+const command = String.raw`(?:lvcreate|lvremove|mount|umount|findmnt|pct) [^;\n]+`;
 const commands = `(${command}(?:; ${command})*)`;
-const advicePattern = new RegExp(`to read its files in (\\S+), run on pve1: ${commands}[^]*?when you have what you need: ${commands}`);
+const advicePattern = new RegExp(`to read its files in (\\S+), run on pve1: ${commands}[^]*?when you have what you need[^:]*: ${commands}`);
 
 async function judgeRetrieval(guest: SqliteGuest, host: VmHost, log: string[]): Promise<readonly Verdict[]> {
   const [, folder, retrieval = '', cleanUp = ''] = advicePattern.exec(log.join('\n').replaceAll('NEW_VMID', '900')) ?? [];
