@@ -1,7 +1,7 @@
 import type { MachineStep } from '../../model/plan/step.ts';
 import { buildMachineStepId, getSiblingStepId } from './step-ids.ts';
 import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
-import type { Cause } from '../../model/run/cause.ts';
+import { toNoteFields, type Cause, type TurnNotes } from '../../model/run/cause.ts';
 import type { UpdateCommandResult } from '../../model/run/update-command-result.ts';
 
 /** Describes the work that the machine's steps left undone without failing, such as an `update` command that declined to update. */
@@ -16,6 +16,16 @@ export function listRejectedInstallNotes(machine: string, { warnings }: Pick<Run
   return warnings
     .filter(({ subject, isRejectedInstall }) => subject === machine && isRejectedInstall === true)
     .map(({ headline, advice }) => ({ code: 'version.rejected', headline, advice }));
+}
+
+/** Returns the notes with which a node's turn ends, and whether it has failed for a rejected version. */
+export function describeTurnEnd(
+  node: string,
+  notes: readonly Cause[],
+  state: Pick<RunState, 'warnings'>,
+): TurnNotes & { readonly failed?: true } {
+  const rejected = listRejectedInstallNotes(node, state);
+  return { ...toNoteFields([...rejected, ...notes]), ...(rejected.length === 0 ? {} : { failed: true }) };
 }
 
 /** Returns the warning with which a verification has called the machine neither healthy nor broken. */

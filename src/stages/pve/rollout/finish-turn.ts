@@ -1,6 +1,6 @@
 /** Finishes the turn of an upgraded node: reboots it if that is due, verifies it, and brings its guests back. */
 import { formatScheduleOption } from '../../../model/schedules/run-schedule.ts';
-import { listRejectedInstallNotes } from '../../../engine/turns/remaining-work.ts';
+import { describeTurnEnd } from '../../../engine/turns/remaining-work.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet, getPackageSpec } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
@@ -36,7 +36,7 @@ import { forgetFailedReturn } from '../steps/return/return-records.ts';
 import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import { yieldRebootToBackupJobs } from './backup-jobs.ts';
 import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } from '../migration/failed-replication.ts';
-import { toNoteFields, type Cause } from '../../../model/run/cause.ts';
+import type { Cause } from '../../../model/run/cause.ts';
 import { findWave } from '../../../engine/journal/turn-waves.ts';
 import { getUpgradePackages, planRebootWave, recordTogether } from './plan-turn.ts';
 import { cmd } from '../../../model/text/rich-text.ts';
@@ -59,14 +59,12 @@ export async function rebootAndVerify(node: string, before: PlannedStepGroup, co
   const newerUpdates = earlier === undefined ? [] : describeNewerUpdates(node, context);
   const installed = getUpgradePackages(before, context);
   const unusedFixes = rebooted ? [] : await listUnusedFixNotes(node, installed, after, context);
-  const rejected = listRejectedInstallNotes(node, context.state());
   const done: Extract<RunEvent, { type: 'node.done' }> = {
     type: 'node.done',
     node,
     packages: withAddedPackages(installed, node, context.state()).changes.length,
     rebooted,
-    ...toNoteFields([...rejected, ...(after.causes ?? []), ...unusedFixes, ...newerUpdates]),
-    ...(rejected.length === 0 ? {} : { failed: true }),
+    ...describeTurnEnd(node, [...(after.causes ?? []), ...unusedFixes, ...newerUpdates], context.state()),
     ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),
     ...(failedReplicationJobs.length === 0 ? {} : { failedReplicationJobs }),
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),

@@ -1,5 +1,5 @@
 /** Plans the two waves of a node's turn from its present state: the steps up to its upgrade, and those after it. */
-import { listRejectedInstallNotes } from '../../../engine/turns/remaining-work.ts';
+import { describeTurnEnd } from '../../../engine/turns/remaining-work.ts';
 import { isSkippedAsUpToDate } from '../../../model/plan/plan.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
@@ -39,7 +39,7 @@ import { warnOfUnavailableSecurityUpdatesOn } from '../../../engine/approval/app
 import { waitForJobOnNode, yieldTurnToBackupJobs } from './backup-jobs.ts';
 import { mustShutDownInDrain } from '../steps/drain/first-guests.ts';
 import { findNodeLimit } from '../../../model/run/node-limit.ts';
-import { formatCause, toNoteFields, toRemark, type Cause } from '../../../model/run/cause.ts';
+import { formatCause, toRemark, type Cause } from '../../../model/run/cause.ts';
 import { isNodeExcluded } from '../../../config/node-settings.ts';
 import { readTurn } from '../../../engine/turns/turn-state.ts';
 import { buildWaveName, findWave } from '../../../engine/journal/turn-waves.ts';
@@ -77,7 +77,6 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
       if (firstBaseline !== undefined && !isNodeExcluded(config, node)) await verifySkippedNode(node, firstBaseline, context);
     }
     await warnOfUnavailableSecurityUpdatesOn(node, planned.reason.leftByApproval ?? [], context);
-    const rejected = listRejectedInstallNotes(node, context.state());
     const { why, remedy, causes } = planned.reason;
     const needsAdvice = findNodeLimit(config, node) !== undefined && causes === undefined && remedy !== undefined;
     const skip: readonly Cause[] = needsAdvice ? [{ code: 'turn.skipped', headline: why, advice: remedy }] : (causes ?? [toRemark(why)]);
@@ -88,8 +87,7 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
       node,
       packages,
       rebooted: false,
-      ...toNoteFields([...rejected, ...(packages === 0 ? skip : [])]),
-      ...(rejected.length === 0 ? {} : { failed: true }),
+      ...describeTurnEnd(node, packages === 0 ? skip : [], context.state()),
       ...(isUpToDate && packages === 0 ? { upToDate: true } : {}),
     });
     return undefined;

@@ -9,7 +9,8 @@ import { summarizeBlockers } from '../../preflight-checks/node-limits.ts';
 import { runPreflightChecks } from '../../preflight-checks/preflight.ts';
 import { ChecksBlockedError } from '../../steps/blocked-pause.ts';
 import { undoDrain } from './limit-turn.ts';
-import { toNoteFields, type Cause } from '../../../../model/run/cause.ts';
+import { describeTurnEnd } from '../../../../engine/turns/remaining-work.ts';
+import type { Cause } from '../../../../model/run/cause.ts';
 import type { PauseError } from '../../../../model/run/pause.ts';
 
 /** Returns the limit on all remaining nodes, if a run without nodes could start now. */
@@ -48,5 +49,5 @@ export async function endStoppedTurn(node: string, limit: NodeLimit, context: Ru
     headline: `${packages === 0 ? '' : 'upgraded, but not rebooted, because '}${describeObstacle(limit)}`,
     advice: limit.advice,
   };
-  await context.record({ type: 'node.done', node, packages, rebooted: false, ...toNoteFields([cause]) });
+  await context.record({ type: 'node.done', node, packages, rebooted: false, ...describeTurnEnd(node, [cause], context.state()) });
 }
