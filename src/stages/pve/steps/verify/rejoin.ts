@@ -4,13 +4,15 @@ import { pvestatdStatusQuery, type PvestatdClusterStatus } from '../../../../cli
 import { readCephFacts } from '../../clients/ceph/facts.ts';
 import { dpkgAuditQuery } from '../../../../clients/apt/dpkg.ts';
 import { pmxcfsWritableQuery } from '../../../../clients/proxmox/cluster/pmxcfs.ts';
-import { runQueries } from '../../../../clients/core/query.ts';
+import { runQueries, tryQuery } from '../../../../clients/core/query.ts';
+import { runningKernelQuery } from '../../../../clients/linux/kernel/kernel.ts';
+import { formatKernelRollbackAdvice } from '../../../../gates/kernels/failed-kernels.ts';
 import { quorumQuery } from '../../../../clients/proxmox/cluster/quorum.ts';
 import { readResourceFiles } from '../../discovery/guests/changed-guests.ts';
 import { getClusterResourcesWithApiFallback } from '../../../../clients/proxmox/cluster/resource-files.ts';
 import { isLrmBlocked, listVmidsAwaitingStart } from '../../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
-import { knownValue, mapQueryResult, type QueryResult } from '../../../../model/query-result.ts';
+import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../../model/query-result.ts';
 import { listCephDaemonsInService, type CephDaemon } from '../../../../model/cluster/ceph.ts';
 import { formatFirstErrors } from '../../../../model/kernels/kernel-messages.ts';
 import type { NodeHealthVerdict, NodeProblem } from '../../../../model/cluster/node-health.ts';
@@ -126,7 +128,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
       ha.advice ??
       findKexecRecoveryAdvice(node, context) ??
       findRedundancyAdvice(worse) ??
-      findCephAdvice(step, ceph, worse, context) ??
+      (await findCephAdvice(step, ceph, worse, context)) ??
       damage.advice;
     const otherRepair = outages.length === open.length ? rich`then: ${cmd`proxroll resume`}` : (nodeRepair ?? defaultAdvice);
     const repair = outages.length === 0 ? nodeRepair : joinText([...outages.map(({ advice }) => advice), otherRepair], '; ');
@@ -195,19 +197,25 @@ function findRedundancyAdvice(problems: readonly NodeProblem[]): RichText | unde
   return system && rich`restore the redundancy, or accept the risk by adding ${system} to unchecked_storage; then: ${cmd`proxroll resume`}`;
 }
 
-function findCephAdvice(
+async function findCephAdvice(
   { node, before }: WaitForNodeRecoveryStep,
   ceph: CephReading,
   problems: readonly NodeProblem[],
   context: RunContext,
-): RichText | undefined {
+): Promise<RichText | undefined> {
   const needsOsds = ceph.problems.length > 0 || problems.some(({ area, key }) => area === 'ceph' && key === undefined);
   if (!needsOsds || ceph.isRecovering || ceph.hasDownOsds !== true) return undefined;
-  // After a new kernel, the driver is a likelier cause than the disk, and taking the OSDs out would move all their data.
+  const start = rich`start the OSDs of ${node} that ceph osd tree shows as down`;
+  const resume = rich`then: ${cmd`proxroll resume`}`;
   const reboot = context.state().steps.get(buildNodeStepId(node, 'reboot'));
-  const hasNewKernel = reboot?.status === 'done' && reboot.kernel !== before.kernel;
-  const failedDisk = hasNewKernel ? '' : rich`; if a disk has failed, run ${cmd`ceph osd out ID`} and let Ceph recover`;
-  return rich`start the OSDs of ${node} that ceph osd tree shows as down${failedDisk}; then: ${cmd`proxroll resume`}`;
+  const isOwnReboot = reboot?.status === 'done';
+  // A person or a power cut may have booted another kernel.
+  const kernel = isOwnReboot
+    ? reboot.kernel
+    : valueOrDefault(await tryQuery(getHostShell(context, node), runningKernelQuery), before.kernel);
+  if (kernel === before.kernel) return rich`${start}; if a disk has failed, run ${cmd`ceph osd out ID`} and let Ceph recover; ${resume}`;
+  // After a new kernel, the driver is a likelier cause than the disk, and taking the OSDs out would move all their data.
+  return isOwnReboot ? rich`${start}; ${resume}` : rich`${start}; ${resume}; or, ${formatKernelRollbackAdvice({ node })}`;
 }
 
 function addAcceptAdvice(repair: RichText | undefined, acceptable: readonly AcceptableFinding[]): RichText {
