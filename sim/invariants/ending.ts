@@ -23,7 +23,7 @@ interface LastState {
 }
 
 function findUnreportedOutage(
-  { facts, world }: RunHistory,
+  { world }: RunHistory,
   end: TimedJournalEvent,
   before: readonly TimedJournalEvent[],
   { left, after }: RunEventPayload<'run.finished'>,
@@ -37,7 +37,8 @@ function findUnreportedOutage(
   );
   const powers = new Map<string, LastState>();
   const states = new Map<number, LastState>();
-  for (const { event, atMs } of facts.slice(0, end.at)) {
+  // The state also changes while another run passes this one, and the facts of that time are hidden.
+  for (const { event, atMs } of world.log.entries.slice(0, end.at)) {
     const forMs = end.atMs - atMs;
     if (event.type === 'node.up' || event.type === 'node.down') powers.set(event.node, { isDown: event.type === 'node.down', forMs });
     // A guest that the operator stopped need not be reported.

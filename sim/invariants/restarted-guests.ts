@@ -26,13 +26,16 @@ export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistor
   const stopsByOperator = findStopsByOperator({ facts, journal, world });
   for (const { event, atMs, index } of facts.slice(run[0]?.at, end.at)) {
     if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node, index)) restarted.add(event.node);
-    if (event.type === 'node.down') downSinceMs.set(event.node, atMs);
-    if (event.type === 'node.up') downSinceMs.delete(event.node);
     if (event.type === 'guest.stopped' && ['shutdown', 'restart', 'restart-migration'].includes(event.cause) && !stopsByOperator.has(index))
       restarted.add(event.title);
+    if (event.type === 'guest.runs' && event.how === 'started') startedAtMs.set(event.vmid, atMs);
+  }
+  // The state also changes while another run passes this one, and the facts of that time are hidden.
+  for (const { event, atMs } of world.log.entries.slice(run[0]?.at, end.at)) {
+    if (event.type === 'node.down') downSinceMs.set(event.node, atMs);
+    if (event.type === 'node.up') downSinceMs.delete(event.node);
     if (event.type === 'guest.stopped' && world.guests.find(event.vmid) !== undefined) downSinceMs.set(event.title, atMs);
     if (event.type === 'guest.runs') downSinceMs.delete(event.title);
-    if (event.type === 'guest.runs' && event.how === 'started') startedAtMs.set(event.vmid, atMs);
   }
   const down = [...restarted].find((title) => end.atMs - (downSinceMs.get(title) ?? end.atMs) > detectionDelayMs);
   if (down !== undefined) return `${down} is down, but the run reported success`;

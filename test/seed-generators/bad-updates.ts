@@ -40,7 +40,8 @@ export function drawBadKernel(seed: number, { nodes }: WorldSpec): readonly Acti
 /** In a tenth of the other worlds, the kernel breaks a part of each node that boots it. Only a rollback repairs that. */
 function drawBadDriver(seed: number, nodes: WorldSpec['nodes'], kernel: string): readonly Action[] {
   const stream = new SeededRandom(seed).stream('bad driver');
-  if (!stream.chance(0.1)) return [];
+  // A node that already runs the kernel in good health shows that its drivers work.
+  if (!stream.chance(0.1) || Object.values(nodes).some((node) => node.kernel === kernel)) return [];
   const hasOsds = Object.values(nodes).some(({ osds = [] }) => osds.length > 0);
   const symptoms: readonly Action[] = [
     { regression: 'loses-a-pool-disk' },

@@ -89,9 +89,20 @@ function listInterruptions(record: WorldRecord, span: RunSpan): RunEffects['inte
       'power-loss': false,
       'storage-full': false,
     }[event.cause];
-    if (isCaused) caused.add(guest);
+    if (isCaused && !wasStopErased(vmid, event.node, facts.slice(index, span.to))) caused.add(guest);
   }
   return { caused, happened: new Set([...happened, ...downAtStart]) };
+}
+
+/**
+ * A power cut loses the result of a shutdown, and starts the guest again. The run's next attempt reports the downtime, unless the guest is
+ * deleted before it. The report then only says that it is gone, which is harmless.
+ */
+function wasStopErased(vmid: number, node: string, later: readonly WorldLogEntry[]): boolean {
+  return (
+    later.some(({ event }) => event.type === 'node.down' && event.node === node && event.how !== 'reboot') &&
+    later.some(({ event }) => getFaultEffect(event, 'deletes-guest')?.vmid === vmid)
+  );
 }
 
 /** The report takes such a guest to have gone down with its node, even if a person has moved it away first. */
