@@ -1,10 +1,10 @@
 /** Reads from the journal how far a machine's turn has got, and what a pause or a cancellation must therefore not leave undone. */
 import { getStepKindWithoutStage, hasStepRole, type MachineStep, type Step, type StepName } from '../../model/plan/step.ts';
-import type { RunState, StepState } from '../journal/run-state.ts';
+import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
 import { getSiblingStepId } from './step-ids.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 
-type TurnState = Pick<RunState, 'waves' | 'steps' | 'guestRollback'>;
+type TurnState = Pick<RunState, 'waves' | 'steps' | 'droppedSteps' | 'guestRollback'>;
 
 export function isStepOfKind({ kind }: Step, ...kinds: readonly StepName[]): boolean {
   return kinds.includes(getStepKindWithoutStage(kind));
@@ -40,9 +40,11 @@ export function hasInstalledPackages(machine: string, state: TurnState): boolean
 
 /** Returns true once an upgrade, an update command or a restart has begun. Each of them can break the machine. */
 export function hasMachineChanged(machine: string, state: TurnState): boolean {
-  return listTurnSteps(machine, state).some(
-    (step) => (isUpgradeStep(step) || isRestartStep(step)) && getStepStatus(step, state) !== 'waiting',
-  );
+  // The end of a turn drops the step that has failed.
+  const hasBegun = (step: Step): boolean =>
+    getStepStatus(step, state) !== 'waiting' ||
+    state.droppedSteps.some((known) => known.step.id === step.id && getEffectiveStepStatus(known) !== 'waiting');
+  return listTurnSteps(machine, state).some((step) => (isUpgradeStep(step) || isRestartStep(step)) && hasBegun(step));
 }
 
 export function isUnverifiedSinceSnapshot(machine: string, state: TurnState): boolean {
