@@ -19,10 +19,11 @@ import { findInstallFailure, listSuspectedUpdates, listTurnUpdates } from '../tu
 export function findSuspectUpdateCause(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): Cause | undefined {
   const suspects = listSuspectsOfTurn(turn, records, state);
   if (suspects.length === 0) return undefined;
+  const advice = rich`to install its other updates before the next run: ${formatMachineRetryCommand(turn.node, state)}`;
   return {
     code: 'turn.skipped',
     headline: `it has no automatic rollback, and ${describeSuspectUpdates(suspects).join(', and ')}`,
-    advice: rich`to install its other updates before the next run: ${formatMachineRetryCommand(turn.node, state)}`,
+    ...(listTurnUpdates(turn).length === suspects.length ? {} : { advice }),
   };
 }
 

@@ -41,7 +41,8 @@ export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText
   unavailable: { label: 'approved, but no longer available', describeRemedy: adviseNewApproval },
   'failed-elsewhere': {
     label: 'failed on other machines',
-    describeRemedy: () => rich`repair the machines that it broke, or lift their rejections; to see those: ${cmd`proxroll reject`}`,
+    describeRemedy: () =>
+      rich`repair the machines that it broke; if they were rolled back, lift their rejections, which are listed by: ${cmd`proxroll reject`}`,
   },
   'damaged-guest': {
     label: 'waits for a damaged guest',
