@@ -55,9 +55,22 @@ export function listUnwantedStarts(node: string, cluster: ClusterState, stoppedB
     }));
 }
 
+/** A boot resumes a hibernated VM. That loses nothing, so it does not hold the node's fixes back. */
+export function listWokenGuests(node: string, cluster: ClusterState): readonly Finding[] {
+  return listStoppedAutostartGuests(node, cluster)
+    .filter(({ lock }) => lock === 'suspended')
+    .map((guest) => ({
+      check: restartRiskCheck,
+      severity: 'warning',
+      subject: node,
+      headline: `a reboot of ${node} wakes ${formatGuestTitle(guest)}`,
+      evidence: 'its "Start at boot" cannot be turned off while it is hibernated',
+      advice: 'if it should stay off, resume it and shut it down',
+    }));
+}
+
 export function describeStoppedAutostartGuests(node: string, cluster: ClusterState, isRollback: boolean): readonly string[] {
   const stopped = listStoppedAutostartGuests(node, cluster).filter(({ lock }) => lock === undefined);
-  const hibernated = listStoppedAutostartGuests(node, cluster).filter(({ lock }) => lock === 'suspended');
   const byRun = stopped.filter(({ vmid }) => cluster.openShutdownVmids?.includes(vmid) === true);
   const kept = stopped.filter((guest) => !byRun.includes(guest));
   const describe = (some: readonly GuestFacts[], format: (titles: string) => string): readonly string[] =>
@@ -69,7 +82,6 @@ export function describeStoppedAutostartGuests(node: string, cluster: ClusterSta
         : `${titles} ${kept.length === 1 ? 'stays' : 'stay'} stopped: "Start at boot" is off during the reboot`,
     ),
     ...describe(byRun, (titles) => `the reboot starts ${titles}, which an earlier run has shut down`),
-    ...describe(hibernated, (titles) => `the reboot wakes ${titles}, because "Start at boot" cannot be turned off during hibernation`),
   ];
 }
 

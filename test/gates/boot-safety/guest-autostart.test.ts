@@ -6,6 +6,7 @@ import {
   formatStartOrderAdvice,
   listLateServers,
   listUnwantedStarts,
+  listWokenGuests,
   startsAtBoot,
 } from '../../../src/gates/boot-safety/guest-autostart.ts';
 import type { TaskFacts } from '../../../src/model/cluster/task.ts';
@@ -67,9 +68,11 @@ test('accepts a locked guest that is meant to start, or whose backup still runs'
 });
 
 test('says that a reboot wakes a hibernated VM', () => {
-  assert.deepEqual(describeStoppedAutostartGuests('pve1', clusterState({ guests: [{ ...locked, lock: 'suspended' }] }), false), [
-    'the reboot wakes vm 101, because "Start at boot" cannot be turned off during hibernation',
-  ]);
+  const findings = listWokenGuests('pve1', clusterState({ guests: [{ ...locked, lock: 'suspended' }, stopped(102)] }));
+  assert.deepEqual(
+    findings.map(({ severity, headline }) => `${severity}: ${headline}`),
+    ['warning: a reboot of pve1 wakes vm 101'],
+  );
 });
 
 test('says which stopped guests a reboot starts', () => {

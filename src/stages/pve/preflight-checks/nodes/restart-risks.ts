@@ -1,7 +1,7 @@
 /** Asks the restart gate about each node, and about the guests that its drain restarts. */
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
 import { getMachineUnlockSetting, getNodeUnlockSetting } from '../../../../config/unlock.ts';
-import { listUnwantedStarts } from '../../../../gates/boot-safety/guest-autostart.ts';
+import { listUnwantedStarts, listWokenGuests } from '../../../../gates/boot-safety/guest-autostart.ts';
 import { isRepairedOutsideCluster } from '../../../../gates/rollback/node-rollback.ts';
 import { findNodeRollback } from '../../../../model/run/run-spec.ts';
 import { assessRestartRisks } from '../../../../gates/boot-safety/restart-risks.ts';
@@ -37,7 +37,7 @@ function assessNode({ node, facts: { dkms: _dkms, zfs: _zfs, ...facts } }: Reach
 function assessStoppedGuests(node: string, { cluster, config, scope, manualNode }: PreflightContext): readonly Finding[] {
   if (node === manualNode || isRepairedOutsideCluster(cluster, node, findNodeRollback(config))) return [];
   const stoppedByRun = (scope.temporaryChanges ?? []).flatMap((change) => (change.kind === 'guest-stopped' ? change.vmid : []));
-  return listUnwantedStarts(node, cluster, stoppedByRun);
+  return [...listUnwantedStarts(node, cluster, stoppedByRun), ...listWokenGuests(node, cluster)];
 }
 
 function assessGuest(guest: GuestFacts, context: PreflightContext): readonly Finding[] {

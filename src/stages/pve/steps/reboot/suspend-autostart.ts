@@ -107,7 +107,8 @@ function buildStartWarning(guest: GuestFacts, reason: string): WarningEvent {
   return {
     type: 'warned',
     subject: formatGuestTitle(guest),
-    headline: `it was stopped, but the reboot of ${guest.node} starts it, because ${reason}`,
+    headline: `was stopped, but the reboot of ${guest.node} starts it, because ${reason}`,
+    isPredicate: true,
     advice: rich`if it should not run, on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} shutdown ${guest.vmid}`}`,
     isStartedByReboot: true,
   };

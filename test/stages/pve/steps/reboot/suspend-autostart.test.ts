@@ -60,7 +60,7 @@ for (const [options, reason] of unwantedStarts)
     const harness = await createSite(options);
     assert.deepEqual([await suspend(harness), listSuspended(harness), harness.changingCommands], [false, [], []]);
     assert.deepEqual(listWarnings(harness), [
-      `ct 110 (dhcp): it was stopped, but the reboot of pve2 starts it, because ${reason} | if it should not run, on pve2: pct shutdown 110`,
+      `ct 110 (dhcp): was stopped, but the reboot of pve2 starts it, because ${reason} | if it should not run, on pve2: pct shutdown 110`,
     ]);
   });
 
