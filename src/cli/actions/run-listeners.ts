@@ -1,5 +1,9 @@
 /** Listeners turn the events of a run into notifications and metrics. They never make it fail, and delay it only where it asks to wait for them. */
 import { resolveProxmoxWebUrl } from '../../model/network/address.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+import { getLocalShell } from '../../engine/schedules/timer-state.ts';
+import { tryRead } from '../../stages/pve/discovery/try-read.ts';
+import { readProxmoxUrl } from './proxmox-url.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
 import type { NotificationMessage } from '../../model/notifications/message.ts';
 import { getClusterName, type ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -112,7 +116,13 @@ export function createNotificationListener(
     recheck: async (alert, keys) => runtime && recheckAlert(runtime, alert, keys),
   });
   const notifyNews = (select: () => Promise<readonly NotificationMessage[]>): void => {
-    pending = pending.then(async () => (await select()).forEach(notify));
+    pending = pending.then(async () => {
+      const messages = await select();
+      // The daily refresh reminds of a pause before it reads the cluster. If the address is unknown, the message goes without links.
+      if (messages.length > 0 && runtime !== undefined)
+        baseUrl ??= valueOrDefault(await tryRead(() => readProxmoxUrl(getLocalShell(runtime), webAddress)), undefined);
+      messages.forEach(notify);
+    });
   };
   const notifyResult = (message: NotificationMessage, state: RunState): void => {
     if (state.trigger !== 'timer' || (state.phase !== 'finished' && state.postponed === undefined)) {

@@ -95,7 +95,7 @@ export function summarizeRun(state: RunState): readonly string[] {
   ];
 }
 
-function isReported({ isUnwatched, dismissal }: MachineProblem): boolean {
+export function isReported({ isUnwatched, dismissal }: MachineProblem): boolean {
   return isUnwatched !== true && dismissal === undefined;
 }
 

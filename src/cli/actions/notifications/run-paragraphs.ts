@@ -6,8 +6,9 @@ import type { Paragraph } from '../../../model/notifications/paragraph.ts';
 import type { NotificationMessage } from '../../../model/notifications/message.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { findHowTo } from '../../../model/records/how-to.ts';
+import type { MachineProblem } from '../../../model/records/open-problems.ts';
 import { describeEarlierPauses, describePausedRunWithFailures } from '../../output/pause-paragraphs.ts';
-import { describeResult } from '../../../notifications/plain/result.ts';
+import { describeResult, isReported } from '../../../notifications/plain/result.ts';
 import type { AlarmLog } from './alarm-log.ts';
 import { readWeekSummary } from './week-summary.ts';
 
@@ -26,12 +27,17 @@ export async function addResultParagraphs(
   const otherRuns = runtime === undefined ? [] : await describeOtherRuns(runtime, state);
   const result = describeResult(state, problems, otherRuns);
   const week = runtime && (await readWeekSummary(runtime, state, problems.length + otherRuns.length === 0));
-  const howTo = findHowTo(problems.filter(({ run }) => run === state.run));
+  const howTo = findHowTo(problems.filter(({ run }) => run === state.run)) ?? findHowTo(problems.filter(isUnansweredDamage));
   return {
     ...message,
     ...omitUndefined({ howTo }),
     plain: week === undefined ? result : [...result, { level: 'success', headline: week.replace(/\.$/, '') }],
   };
+}
+
+/** A result begins with such a problem, unless the run has one of its own. */
+function isUnansweredDamage(problem: MachineProblem): boolean {
+  return problem.kind === 'damage' && isReported(problem);
 }
 
 async function describeOtherRuns({ ports }: Runtime, state: RunState): Promise<readonly Paragraph[]> {

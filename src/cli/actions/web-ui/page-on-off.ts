@@ -7,9 +7,9 @@ import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { getWebUiUrl, webUiPort, buildProxmoxWebUrl } from '../../../model/network/address.ts';
+import { getWebUiUrl, webUiPort } from '../../../model/network/address.ts';
 import { HttpRequestError, type HttpClient } from '../../../ports/http.ts';
-import { resolveHostnameQuery } from '../../../stages/pve/clients/boot/next-boot.ts';
+import { readProxmoxUrl } from '../proxmox-url.ts';
 import type { WebUiStatus } from '../../interfaces.ts';
 import { CommandRefusedError } from '../../errors/errors.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
@@ -24,7 +24,7 @@ const pageStartTimeoutMs = 60_000;
  * @param configuredUrl The `web_address` setting.
  */
 export async function readWebUiStatus(localShell: HostShell, configuredUrl: string): Promise<WebUiStatus> {
-  return { state: await runQuery(localShell, webUiStateQuery), address: getWebUiUrl(await resolveProxmoxUrl(localShell, configuredUrl)) };
+  return { state: await runQuery(localShell, webUiStateQuery), address: getWebUiUrl(await readProxmoxUrl(localShell, configuredUrl)) };
 }
 
 /**
@@ -71,14 +71,6 @@ async function suggestFirewallRule(localShell: HostShell): Promise<string | unde
     ? '+management'
     : valueOrDefault(await tryQuery(localShell, firewallLocalNetworkQuery), 'YOUR_NETWORK');
   return `pvesh create /nodes/${ownNode}/firewall/rules --type in --action ACCEPT --source ${posixQuote(source)} --proto tcp --dport ${webUiPort} --enable 1`;
-}
-
-async function resolveProxmoxUrl(localShell: HostShell, configuredUrl: string): Promise<string> {
-  if (configuredUrl !== 'auto') return configuredUrl;
-  const members = await readClusterMembers(localShell);
-  const { ownNode } = members;
-  const address = members.kind === 'lone' ? undefined : members.nodes.find(({ name }) => name === ownNode)?.address;
-  return buildProxmoxWebUrl(ownNode, address, await tryQuery(localShell, resolveHostnameQuery(ownNode)));
 }
 
 /**
