@@ -54,6 +54,7 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   [/^shut those guests down/, ({ problem, context }) => stopGuests(problem.evidence.match(/storage for [^;]+/g)?.join() ?? '', context)],
   [/^shut .+ down from inside the guest/, shutDownFromInside],
   [/\bstart (?:it|them)(?: manually|$)/, ({ guests, context }) => guests.map((guest) => startGuest(guest, context))],
+  [/^make sure that the storage server .* has stopped and is running again$/, restartByForce],
   [/^migrate .+ manually/, migrateByHand],
   [
     /take \S+ out of \/etc\/fstab/,
@@ -227,6 +228,13 @@ function shutDownFromInside({ guests, context }: Instruction): AdviceActions {
 function startGuest(guest: SimGuest, context: FaultContext): AdviceAction {
   const { kind, vmid, node, up } = guest;
   return up ? act(() => undefined) : runProgram(`${kind === 'qemu' ? 'qm' : 'pct'} start ${vmid}`, context.world.node(node), context);
+}
+
+function restartByForce({ guests, context }: Instruction): AdviceActions {
+  return guests.flatMap(({ vmid }) => [
+    act(() => injectFault(context, operatorFaults.killsGuest(vmid))),
+    act(() => injectFault(context, operatorFaults.startsGuest(vmid))),
+  ]);
 }
 
 /** Takes the guests from the evidence, and moves them to the next node that is up. */

@@ -31,7 +31,7 @@ import { recordPartialResult } from '../steps/partial-result.ts';
 import { needsUndo } from '../../gates/run-control/postponement.ts';
 import { PauseError, type Postponement } from '../../model/run/pause.ts';
 import { formatCauseWithoutAdvice, toNoteFields } from '../../model/run/cause.ts';
-import { cmd, rich } from '../../model/text/rich-text.ts';
+import { cmd, joinText, rich } from '../../model/text/rich-text.ts';
 
 /**
  * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
@@ -63,11 +63,15 @@ export async function endPostponedRun(postponed: Postponement, context: RunConte
   const ending = asCancelled(context);
   await windDownRun(() => revertAllChanges(context), ending);
   const remaining = context.state().temporaryChanges.filter(needsUndo);
+  const preconditions = new Set(remaining.flatMap((change) => ('precondition' in change ? (change.precondition ?? []) : [])));
   if (remaining.length > 0)
     throw new PauseError('undo.failed', {
       headline: `the run cannot undo all of its changes after this obstacle: ${postponed.headline}`,
       evidence: remaining.map(describeTemporaryChange).join('; '),
-      advice: rich`to see why: ${cmd`proxroll status`}; fix that, then: ${cmd`proxroll resume`}`,
+      advice:
+        preconditions.size === 0
+          ? rich`to see why: ${cmd`proxroll status`}; fix that, then: ${cmd`proxroll resume`}`
+          : rich`${joinText([...preconditions], '; ')}; then: ${cmd`proxroll resume`}`,
     });
   const damaged = await checkHealthAfterCancellation(ending);
   await throwIfPauseOrCancelRequested('the run has undone its temporary changes', context);

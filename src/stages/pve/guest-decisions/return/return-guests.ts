@@ -273,7 +273,7 @@ function waitForStorage(
     const title = formatGuestTitle(server);
     const advice = `shut ${title} down or restart it; then resume the run if it is paused, or start this guest yourself once ${title} is running; start it sooner only if you know that ${title} has ignored the request`;
     const why = `its disks are on ${title}, which may still shut down`;
-    const precondition = `make sure that ${title}, which has its disks and was asked to shut down, has stopped and is running again`;
+    const precondition = `make sure that the storage server ${title}, which was asked to shut down, has stopped and is running again`;
     return [rememberGuest(guest.vmid, { outcome: { kind: 'skipped', why, advice, precondition } })];
   }
   if (!needsUnavailableSharedStorage(guest, cluster) && !needsUnavailableShare(guest, cluster, situation)) return undefined;
