@@ -37,16 +37,17 @@ function findUnjournaledChange({ facts, journal }: RunHistory): string | undefin
  * release, and the disk may hold entries that were never announced.
  */
 function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefined {
-  let from = 0;
+  // Each run has a file of its own, and a paused run may be cancelled after a later one has ended.
+  const offsets = new Map<string | undefined, number>();
   const begins = journal
     .map(({ event }) => event.type === 'run.resumed' || (event.type === 'steps.planned' && event.wave === 'put-back'))
     .lastIndexOf(true);
-  for (const { by, event } of journal.slice(Math.max(0, begins))) {
+  for (const { by, run, event } of journal.slice(Math.max(0, begins))) {
     if (by !== onDisk.by) continue;
     const text = JSON.stringify(toStoredEvent(event));
-    const found = onDisk.text.indexOf(text, from);
+    const found = onDisk.text.indexOf(text, offsets.get(run) ?? 0);
     if (found < 0) return `${event.type} was logged, but is missing from the journal on disk`;
-    from = found + text.length;
+    offsets.set(run, found + text.length);
   }
   return undefined;
 }
