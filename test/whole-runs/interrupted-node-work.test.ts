@@ -16,7 +16,10 @@ test('a storage client that a cancellation leaves stopped is an open problem unt
   await type('cancel');
   await until(11);
   const { output } = await type('status --verbose');
-  assert.match(output.replaceAll(/\s+/g, ' '), /problem of vm 101 \(media\): needs repair.*first make sure that the storage server vm 100.*qm start 101/);
+  assert.match(
+    output.replaceAll(/\s+/g, ' '),
+    /problem of vm 101 \(media\): needs repair.*first make sure that the storage server vm 100.*qm start 101/,
+  );
   void world.guests.start(world.guest(101), world.node('pve3'));
   await until(12);
   assert.doesNotMatch((await type('status --verbose')).output, /problem of vm 101/);
