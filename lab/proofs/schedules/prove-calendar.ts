@@ -53,7 +53,7 @@ export async function proveCalendar(labRun: LabRun, { deb, suite, previous }: La
     await node.install(previousDeb);
     expect(
       'the previous release reads an ended run',
-      await node.type('proxroll status'),
+      await node.type('proxroll status --verbose'),
       /run \S+ of pve1: nothing was patched .* schedule late /,
     );
   } finally {
