@@ -15,7 +15,7 @@ export interface InterpretedOption {
 
 /** The operator does not know whether other conditions hold, such as "if a disk has failed", and so leaves those instructions out. */
 const unmetConditionPattern =
-  /^(?:only )?if (?!they are harmless|you still trust|its new kernel|that version is fine)| if a device is missing$/;
+  /^(?:only )?if (?!they are harmless|you still trust|its new kernel|(?:that|the new) kernel (?:\S+ )?is the cause|that version is fine)| if a device is missing$/;
 
 export function interpretAdvice(situation: Situation): readonly (readonly InterpretedOption[])[] {
   const { world, agent } = situation.context;

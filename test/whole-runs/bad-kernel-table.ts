@@ -1,6 +1,6 @@
 /**
- * Gives a new kernel each symptom that the simulator knows, in each kind of cluster. An operator then follows the advice of every pause,
- * and takes the rollback that it offers. Every node must end on a good kernel, and no guest may be lost.
+ * Gives a new kernel each symptom that the simulator knows, in each kind of cluster. An operator then follows the advice of every pause
+ * and result, and takes the rollback that it offers. Every node must end on a good kernel, and no guest may be lost.
  */
 import { stringify } from 'yaml';
 import { injectFault, type FaultContext } from '../../sim/faults/fault.ts';
@@ -98,8 +98,11 @@ function startGuestsStoppedByHand(remaining: readonly string[], context: FaultCo
 export async function runBadKernelCase(row: BadKernelCase): Promise<Pick<ScenarioResult, 'problems' | 'log'>> {
   const scenario = parseScenario(buildScenarioText(row), formatBadKernelCase(row));
   const operator = new SimOperator(scenario.config, { takesRollbacks: true });
-  /** The warnings of a finished rollback that name further nodes. */
+  /** The rollbacks that a run advises without a pause: of further nodes after a rollback, and for a guest that the last node has broken. */
   const followUps: PrintedProblem[] = [];
+  const noteFollowUp = (headline: string, advice: string): void => {
+    if (advice.includes('proxroll rollback')) followUps.push({ kind: 'pause', code: '', step: '', evidence: '', headline, advice });
+  };
   let isOver = false;
   const { problems, log, world } = await runScenario(scenario, runProxrollAgent, {
     hooks: [answerRebootAlert],
@@ -108,8 +111,8 @@ export async function runBadKernelCase(row: BadKernelCase): Promise<Pick<Scenari
       if (event.type === 'run.began') followUps.length = 0;
       isOver = event.type === 'run.finished' && followUps.length === 0;
       if (event.type === 'run.finished') startGuestsStoppedByHand(event.left.map(String), context);
-      if (event.type === 'warned' && String(event.advice).includes('proxroll rollback'))
-        followUps.push({ kind: 'pause', code: '', step: '', evidence: '', headline: event.headline, advice: String(event.advice) });
+      if (event.type === 'warned') noteFollowUp(event.headline, String(event.advice));
+      if (event.type === 'node.done') for (const { title, advice } of event.unrecoveredGuests ?? []) noteFollowUp(title, String(advice));
     },
     resumePolicy: {
       afterMs: 600_000,
