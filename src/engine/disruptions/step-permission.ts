@@ -22,6 +22,7 @@ import { beginStepDisruptions } from './disruptions.ts';
 import { waitForObstaclesToClear, type Obstacle } from './obstacles.ts';
 import { assertWindowOpen } from '../time-budget/time-left.ts';
 import { admitGuestsOfStep } from '../approval/admit-step.ts';
+import { recordLateGuestBaselines } from '../health/recovery-gate.ts';
 import { isDisruptiveStep } from '../../model/plan/step-disruption.ts';
 import { assertClusterNotOnHold } from '../turn-permission/turn-permission.ts';
 
@@ -57,7 +58,7 @@ export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunCon
       await attempt.recheck();
     }
     const memo = await attempt.readMemo();
-    return (await waitFor(memo)) ? confirm(true) : memo;
+    return (await waitFor(memo)) || (await probeLateGuests(step, conditions, context)) ? confirm(true) : memo;
   };
   const { handler } = getStepHandler(step, context.runtime.stages);
   const wasBusy = (await handler.waitUntilReady?.(step, withAllowedRequests(conditions, context))) === true;
@@ -75,8 +76,10 @@ export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunCon
  */
 export async function confirmStepAllowed(step: Step, context: RunContext): Promise<void> {
   const memo = getStepRecoveryData(context.state(), step.id) ?? {};
-  const obstacle = await findObstacle(step, getConditions(step, 'started', context), memo, context);
+  const conditions = getConditions(step, 'started', context);
+  const obstacle = await findObstacle(step, conditions, memo, context);
   if (obstacle !== undefined) throw new StepNotAllowedError(obstacle.pause.reason.headline);
+  if (await probeLateGuests(step, conditions, context)) throw new StepNotAllowedError(`a guest has just been started on ${step.node}`);
 }
 
 /**
@@ -111,6 +114,10 @@ async function findObstacle(
     (conditions.asksDisruptionGate && memo !== undefined ? await findDependencyObstacle(step, memo, context, hadNoEffect) : undefined);
   await assertNotHalted(step, conditions, context);
   return obstacle;
+}
+
+async function probeLateGuests(step: Step, { needsAdmission }: StepConditions, context: RunContext): Promise<boolean> {
+  return needsAdmission && recordLateGuestBaselines(step, context.getClusterState(), context);
 }
 
 async function findBlockingAlert({ node }: Step, context: RunContext): Promise<Obstacle | undefined> {

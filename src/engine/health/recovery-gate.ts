@@ -29,6 +29,9 @@ import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { defaultMaxPollMs, waitForDuration, waitUntil, type PollResult, type Wait } from '../waiting/wait.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { rich } from '../../model/text/rich-text.ts';
+import { listGuestsDisruptedByStep } from '../../gates/disruption/disrupted-machines.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { Step } from '../../model/plan/step.ts';
 
 /** Concurrency is limited, because each ping of a guest agent uses about one CPU second on the node. */
 const maxConcurrentProbes = 4;
@@ -59,6 +62,22 @@ export async function recordGuestHealthBaselines(
     await mapLimited(candidates, (guest) => takeGuestBaseline(guest, context, listServers(guest), locateShareServers))
   ).flatMap((baseline) => baseline ?? []);
   if (baselines.length > 0) await context.record({ type: 'guests.probed', turn, guests: baselines });
+  for (const { vmid } of candidates) (context.perRun.probedVmids ??= new Set()).add(vmid);
+}
+
+/**
+ * Journals the baselines of the guests that a step interrupts and that the run has not probed, because they have started since the turn was
+ * planned.
+ *
+ * @returns True if a baseline was taken, which makes earlier answers stale.
+ * @throws PauseError if a guest's node cannot be queried.
+ */
+export async function recordLateGuestBaselines(step: Step, cluster: ClusterState, context: RunContext): Promise<boolean> {
+  const { plan, baselines } = context.state();
+  const probed = new Set([...(context.perRun.probedVmids ?? []), ...baselines.flatMap(({ guests }) => guests.map(({ vmid }) => vmid))]);
+  const late = listGuestsDisruptedByStep(step, cluster, plan, context.runtime.config).filter(({ vmid }) => !probed.has(vmid));
+  await recordGuestHealthBaselines(step.node, late, context);
+  return context.state().baselines.length > baselines.length;
 }
 
 /** Journals the storages and shares that a node serves, such as those of a backup server that is installed on it. */

@@ -315,3 +315,31 @@ for (const [earlier, isHeld] of [
     const work = harness.drive(executeStep(step, harness.context));
     await (isHeld ? assert.rejects(work, { code: 'cluster.held' }) : assert.doesNotReject(work));
   });
+
+const planRebootWithUnprobedGuest = () =>
+  planReboot({
+    world: {
+      ...world,
+      guests: { 104: { kind: 'qemu', name: 'test', on: 'pve2', memoryBytes: 2 ** 30, config: { agent: '1' }, inside: {} } },
+    },
+    config: { guests: { by_vmid: { 104: 'leave' } } },
+    remember: () => ({}),
+    verify: () => undefined,
+  });
+const listProbedVmids = ({ harness }: ScriptedStep) =>
+  harness.listEvents('guests.probed').flatMap(({ guests }) => guests.map(({ vmid }) => vmid));
+
+test('takes the baseline of a guest that has none, and asks the gate again afterwards', async () => {
+  const subject = await planRebootWithUnprobedGuest();
+  await subject.execute();
+  assert.deepEqual([listProbedVmids(subject), subject.listTimesS('dependencies').length], [[104], 2]);
+});
+
+test('lets a started step act only after it has asked again, if it had to take a baseline', async () => {
+  const subject = await planRebootWithUnprobedGuest();
+  const confirm = () => subject.harness.drive(confirmStepAllowed(subject.step, subject.harness.context));
+  await subject.markStarted();
+  await assert.rejects(confirm(), /a guest has just been started on pve2/);
+  await confirm();
+  assert.deepEqual(listProbedVmids(subject), [104]);
+});

@@ -38,7 +38,7 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
   const { context } = session;
   switch (action.kind) {
     case 'admit-guests':
-      return session.options.admitGuests?.(action.cluster);
+      return (await session.options.admitGuests?.(action.cluster)) === true ? discardObservation(round) : undefined;
     case 'begin-disruption': {
       const hasHookRun = await beginGuestDisruption(action.guest, action.turn ?? findNodeInTurn(context) ?? action.guest.node, context);
       const { announcesLate = false, firstVmids = [] } = session.memory;

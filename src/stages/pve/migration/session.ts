@@ -22,7 +22,8 @@ export interface SessionOptions {
   listGuests?(upcoming: readonly GuestFacts[] | undefined): Promise<RefreshedClusterState>;
   /** Called when `qm` or `pct` has reported success, before the guest's state is verified. */
   onCommandSuccess?(move: GuestMove): void;
-  admitGuests?(cluster: ClusterState): Promise<void>;
+  /** Returns true if it has probed a guest, which makes earlier answers stale. */
+  admitGuests?(cluster: ClusterState): Promise<boolean>;
   repeatMaintenanceRequest?(node: string, context: RunContext): Promise<void>;
   withdrawMaintenanceRequest?(node: string, context: RunContext): Promise<void>;
   callOffMaintenance?(node: string, interruption: DrainInterruption, context: RunContext): Promise<void>;

@@ -191,13 +191,23 @@ test('admits the guests, and keeps the observation', async () => {
   const outcomes = [];
   for (const admits of [false, true]) {
     let admissions = 0;
-    const options = { admitGuests: () => Promise.resolve(void admissions++) };
-    const { harness, round, perform } = await createFixture('', admits ? options : {});
+    const admitGuests = () => {
+      admissions++;
+      return Promise.resolve(false);
+    };
+    const { harness, round, perform } = await createFixture('', admits ? { admitGuests } : {});
     round.decided.add('stall');
     await perform({ kind: 'admit-guests', cluster: harness.context.getClusterState() });
     outcomes.push(`${admissions} admitted, ${round.decided.size} kept`);
   }
   assert.deepEqual(outcomes, ['0 admitted, 1 kept', '1 admitted, 1 kept']);
+});
+
+test('discards the observation if admitting has probed a guest', async () => {
+  const { harness, round, perform } = await createFixture('', { admitGuests: () => Promise.resolve(true) });
+  round.decided.add('stall');
+  await perform({ kind: 'admit-guests', cluster: harness.context.getClusterState() });
+  assert.equal(round.decided.size, 0);
 });
 
 test('counts a disruption towards the turn that it names, or that is moving guests, or else that of its node', async () => {

@@ -1,6 +1,7 @@
 /** The steps that empty a node. They set the goal `off-node`. */
 import { admitGuestsOfStep } from '../../../../engine/approval/admit-step.ts';
 import type { RunContext } from '../../../../engine/context/run-context.ts';
+import { recordLateGuestBaselines } from '../../../../engine/health/recovery-gate.ts';
 import { confirmStepAllowed } from '../../../../engine/disruptions/step-permission.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../../engine/context/step-handler.ts';
 import { minutesToMs } from '../../../../engine/waiting/step-timeouts-and-attempts.ts';
@@ -113,7 +114,10 @@ function createDrainSession(step: DrainStep, context: RunContext): Session {
       ]);
       return addStartedVms(listed);
     },
-    admitGuests: (cluster) => admitGuestsOfStep(step, cluster, context),
+    admitGuests: async (cluster) => {
+      await admitGuestsOfStep(step, cluster, context);
+      return recordLateGuestBaselines(step, cluster, context);
+    },
     repeatMaintenanceRequest: repeatHaMaintenanceRequest,
     withdrawMaintenanceRequest: withdrawHaMaintenanceRequest,
     callOffMaintenance: callOffHaMaintenance,
