@@ -31,6 +31,7 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
     /^(?:fix (?:the cause|the error|what)|repair it|bring (?:it|them) back first)|, (?:and )?fix (?:what|the cause)/,
     (it) => listRepairs(it),
   ],
+  [/^check the internet connection/, (it) => listRepairs(it)],
   [/^find (?:and fix )?the cause(?! and bring)/, (it) => [...(listRepairs(it) ?? []), ...startStorageServers(it)]],
   [/^make (?:the storage|storage (\S+)) available again/, restoreStorage],
   [/^make sure that corosync-qdevice is connected|missing node or QDevice back/, restoreVotes],

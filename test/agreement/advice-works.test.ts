@@ -25,7 +25,8 @@ for (const [name, seed] of siteSeeds)
     assert.deepEqual(await checkAdviceWorks(readSite(name), seed), []);
   });
 
-for (const seed of selectTestCases([2, 6, 9, 10]))
+// Seeds 41 and 44 draw a full thin pool, and one at LVM's threshold.
+for (const seed of [...selectTestCases([2, 6, 9, 10]), 41, 44])
   test(`advice works in the random world of seed ${seed}`, async () => {
     assert.deepEqual(await checkAdviceWorks(generateRandomCluster(seed), seed), []);
   });

@@ -34,6 +34,7 @@ test('the advice of pauses works in a random world', async () =>
 for (const [seed, fault, situation] of [
   [26, 'guest fails to start', 'a canary does not start after the reboot'],
   [27, 'service fails after the reboot', 'a canary must move to a node with an older QEMU'],
+  [43, 'repository is broken', 'a repository cannot be reached'],
   [47, 'node boots its old kernel', 'a trial boot ends on the old kernel'],
   [93, 'storage server or router is stopped', 'a storage server stops during the reboot'],
 ] as const)

@@ -14,6 +14,6 @@ for (const [site, seed] of selectTestCases([
 ] as const))
   test(`the plan covers the run on ${site}`, async () => assert.deepEqual(await checkPlanCoversRun(readSite(site), seed), []));
 
-for (const seed of [1, 31])
+for (const seed of [1, 12, 31])
   test(`the plan covers the run on random cluster ${seed}`, async () =>
     assert.deepEqual(await checkPlanCoversRun(generateRandomCluster(seed), seed), []));

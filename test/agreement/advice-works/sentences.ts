@@ -451,9 +451,9 @@ const clusterSentences: readonly Sentence[] = [
     (site) => editWorld(site, { ceph: { ...site.world.ceph, checks: {}, outOsds: [], flags: [] } }),
   ],
   [
-    /delete old snapshots or unused disks on that storage, or enlarge it; .*/,
+    /delete old snapshots or unused disks on that storage, or enlarge it(?:; .*)?|free space on that storage, enlarge it, or raise .*/,
     (site, { problem }) => {
-      const [, storage = '', node = ''] = /storage (\S+) on (\S+)/.exec(problem.evidence) ?? [];
+      const [, storage = '', node = ''] = /storage (\S+) on ([\w-]+)/.exec(`${problem.evidence}; ${problem.title}`) ?? [];
       return editNodes(site, [node], ({ storageRoom }) => ({
         storageRoom: { ...storageRoom, [storage]: { totalBytes: 900 * GiB, freeBytes: 400 * GiB } },
       }));

@@ -25,10 +25,15 @@ const certainRestart = /(?:^|\s)(?:reboot: |restart \()|^restart\b|, with a rest
 
 /** Each entry of a plan begins with the machine's name, and continues on lines that are indented further. */
 export function parsePlanText(text: string): Announcement {
-  const entries = [...text.replaceAll(/\n {3,}/g, ' ').matchAll(/^ {2}(\S.*?) {2,}(.*)$/gm)].map(([, name = '', facts = '']) => ({
+  const rows = [...text.replaceAll(/\n {3,}/g, ' ').matchAll(/^ {2}(\S.*?) {2,}(.*)$/gm)].map(([, name = '', facts = '']) => ({
     name,
     facts,
   }));
+  // A row such as "all 4" has the facts that the next four machines share.
+  const entries = rows.flatMap(({ name, facts }, index) => {
+    const shared = rows.slice(0, index).filter((row, at) => index - at <= Number(/^all (\d+)$/.exec(row.name)?.[1] ?? 0));
+    return /^all \d+$/.test(name) ? [] : { name, facts: [...shared.map((row) => row.facts), facts].join(' ') };
+  });
   const listNames = (pattern: RegExp) => entries.flatMap(({ name, facts }) => (pattern.test(facts) ? name : []));
   const guests = entries.flatMap(({ facts }) => facts.match(labelledGuests) ?? []);
   const possible = listNames(possibleRestart);
