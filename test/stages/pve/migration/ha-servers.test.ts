@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StepNotAllowedError } from '../../../../src/engine/errors/transient-errors.ts';
+import { recordLateGuestBaselines } from '../../../../src/engine/health/recovery-gate.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import {
   moveGuestsToSuitableNodes,
@@ -27,8 +28,8 @@ guests:
 ${yaml}`);
 }
 
-function createBackupServer({ failback = true, returns = true, yaml = '' } = {}): Promise<EngineHarness> {
-  return begin(`
+async function createBackupServer({ failback = true, returns = true, yaml = '' } = {}): Promise<EngineHarness> {
+  const harness = await begin(`
 guests:
   109: { kind: lxc, name: wiki, on: pve2, ha: {} }
   110:
@@ -36,6 +37,9 @@ guests:
       inside: { product: pbs, services: [proxmox-backup.service, proxmox-backup-proxy.service], stores: { tank: '' } } }
 config: { return_guests: ${returns}, machines: { backup: { kind: pbs, vmid: 110, name: pbs } } }
 ${yaml}`);
+  // The executor takes the baselines before it runs a step.
+  await harness.drive(recordLateGuestBaselines(step, harness.context.getClusterState(), harness.context));
+  return harness;
 }
 
 async function begin(yaml: string): Promise<EngineHarness> {

@@ -27,6 +27,8 @@ async function createTrial(vmid: 120 | 121 = 120, options: HarnessOptions = {}, 
   const step: CanaryStep = { id: `pve/pve2/canary-${vmid}`, kind: 'canary', node: 'pve2', why: '', canary, updates };
   const { context, world } = harness;
   const guest = world.guest(vmid);
+  // A turn probes its canaries before its upgrade. `recordBaseline` supplies the result.
+  context.perRun.probedVmids = new Set([vmid]);
   await harness.advance(600_000);
   const probe = (memo = restarts) => harness.drive(canaryHandler.probe(step, memo, context));
   const run = async (memo = restarts) => {
