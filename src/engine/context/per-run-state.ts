@@ -11,7 +11,7 @@ export interface PerRunState {
   stepProgress?: Promise<{ now: ProgressByStep }>;
   /** What the recovery gate last saw in each machine, by its title. */
   lastWorkloadReadings?: Map<string, WorkloadReading>;
-  /** The guests that were probed for a baseline. One that has nothing to probe leaves no trace in the journal. */
+  /** The VMIDs of the guests that were probed for a baseline. This includes guests without probes, for which no baseline is journaled. */
   probedVmids?: Set<number>;
   /** Since when an address has not answered DNS queries, or a machine has waited for another name server. */
   dnsSilenceSinceMs?: Map<string, number>;
