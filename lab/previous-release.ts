@@ -6,7 +6,7 @@ import { tryCommand, run } from './command.ts';
 import { exists, LabUnavailableError } from './tools.ts';
 
 /** Update both after a release. */
-export const previousRelease = { version: '0.9.0', commit: '9b79cae8ada2c84002d30ba91e2e53dc83279b40' };
+export const previousRelease = { version: '0.10.0', commit: 'ac89689399a369add39fb74016539f4803044670' };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
