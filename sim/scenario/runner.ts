@@ -9,6 +9,7 @@ import type { Ports } from '../../src/ports/ports.ts';
 import { buildSwarmPhases } from '../swarm/phases.ts';
 import { SimAgent } from '../runtime/agent.ts';
 import { listUnmetExpectations } from './expectations.ts';
+import { listUnmetLogExpectations } from './log-expectations.ts';
 import { CallFaultInjector } from '../runtime/call-faults.ts';
 import { type FaultContext, injectFault } from '../faults/fault.ts';
 import type { OperatorAction } from '../faults/fault.ts';
@@ -585,6 +586,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     ...brokenInvariants,
     ...adviceProblems,
     ...listUnmetExpectations(world, ending, scenario.expect),
+    ...listUnmetLogExpectations(log, scenario.expect),
     ...unfiredTriggers,
     ...calls.untriggered.map((title) => `the fault '${title}' matched no command, so it was not injected`),
   ];

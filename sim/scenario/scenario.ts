@@ -11,6 +11,7 @@ import type { StageSelection } from '../../src/model/plan/planning-record.ts';
 import { scenarioActionSchema } from './action-schema.ts';
 import type { ParsedScenarioAction } from './action-schema.ts';
 import type { Fault } from '../faults/fault.ts';
+import { logExpectationKeys } from './log-expectations.ts';
 import { ScenarioFileError, parseYamlWithLines } from './yaml/parse-yaml.ts';
 import { applyWorldOverrides, worldSchemaShape } from './yaml/parse-world.ts';
 import type { GuestSpec, NodeSpec, WorldSpec } from '../world/spec.ts';
@@ -99,6 +100,7 @@ const expectationsSchema = z.strictObject({
   nodes: z.record(z.string(), nodeStateSchema).optional(),
   guests: z.record(z.string(), guestStateSchema).optional(),
   noout: z.boolean().optional(),
+  ...logExpectationKeys,
 });
 
 const skippedMachineSchema = z.strictObject({

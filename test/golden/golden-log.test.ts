@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { formatGoldenCommand, checkGoldenLog, listScenarioNames, updateGoldenLog } from './golden-log.ts';
+import { maskTimes } from './mask-times.ts';
 import { formatUnifiedDiff } from './unified-diff.ts';
 
 async function withScenario(files: Readonly<Record<string, string>>, act: (folder: string) => Promise<void>): Promise<void> {
@@ -23,7 +24,7 @@ const mistakes: readonly (readonly [obligation: string, files: Readonly<Record<s
   [
     'a missing expected.log must fail with what it would say, and how to accept that',
     { 'scenario.yaml': blocked },
-    /^expected\.log is missing.*\nT\+00:00:0\d {2}agent .*[^]*--update a$/,
+    /^expected\.log is missing.*\nagent .*[^]*--update a$/,
   ],
   ['an expected.log without a scenario must fail by name', { 'expected.log': '' }, /a has no scenario\.yaml/],
   ['a file that belongs to nothing must fail by name', { 'scenario.yaml': blocked, 'notes.txt': '' }, /notes\.txt belongs to no scenario/],
@@ -35,6 +36,12 @@ const mistakes: readonly (readonly [obligation: string, files: Readonly<Record<s
     /'pve1 goes down' never happened/,
   ],
   ['an end that was not expected must fail', { 'scenario.yaml': blocked.replace('blocked', 'finished') }, /expected finished/],
+  ['a text that is not logged must fail', { 'scenario.yaml': blocked.replace(' }', ', logs: [for 3 h] }') }, /the log lacks 'for 3 h'/],
+  [
+    'a duration outside its range must fail',
+    { 'scenario.yaml': blocked.replace(' }', ', takes: [{ from: blocker, to: nothing was started, between: [1m, 2m] }] }') },
+    /'nothing was started' came 0 s after 'blocker', expected 60 to 120 s/,
+  ],
   ['a log that differs must fail with the difference', { 'scenario.yaml': blocked, 'expected.log': 'x\n' }, /^-x$/m],
 ];
 for (const [obligation, files, says] of mistakes)
@@ -75,8 +82,13 @@ test('shows a difference with three lines of context', () => {
   const before = [...'abcdefghij'].join('\n');
   assert.equal(formatUnifiedDiff(before, before.replace('f', 'F')), '@@ -3,7 +3,7 @@\n c\n d\n e\n-f\n+F\n g\n h\n i');
   assert.equal(formatUnifiedDiff(before, before), '');
+});
+
+test('masks times and durations, and keeps versions, sizes and counts', () => {
   assert.equal(
-    formatUnifiedDiff('1 a\n1 b\n1 c', '1 a\n2 c', (line) => line.slice(2)),
-    '@@ -1,3 +1,2 @@\n 1 a\n-1 b\n 2 c',
+    maskTimes(
+      'T+100:01:49  agent    proxroll-20260301-0400-0a84 of 2026-03-01 04:00 UTC, 8 h 1 min old; 400 ms; 2 services, 3 GiB, 2.41-12',
+    ),
+    'agent    proxroll-DATE-TIME-0a84 of DATE TIME UTC, DURATION old; DURATION; 2 services, 3 GiB, 2.41-12',
   );
 });

@@ -1,5 +1,5 @@
 /**
- * Golden log tests run proxroll on `test/scenarios/<name>/scenario.yaml` and compare its log with `expected.log` byte for byte. Each
+ * Golden log tests run proxroll on `test/scenarios/<name>/scenario.yaml` and compare its log with `expected.log`, apart from times. Each
  * failure names the scenario and the command that reproduces it.
  */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { ScenarioFileError } from '../../sim/scenario/yaml/parse-yaml.ts';
 import { runScenario } from '../../sim/scenario/runner.ts';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import type { Scenario } from '../../sim/scenario/scenario.ts';
+import { maskTimes } from './mask-times.ts';
 import { formatUnifiedDiff } from './unified-diff.ts';
 import { runProxrollAgent } from '../sim/scenario-agent.ts';
 import { listUnmarkedCommands } from '../support/apparent-commands.ts';
@@ -49,7 +50,7 @@ export async function checkGoldenLog(name: string, folder = scenariosFolder): Pr
     onRunEvent: (event) =>
       unmarked.push(...listUnmarkedCommands(event).map((command) => `the advice does not mark its command: ${command}`)),
   });
-  const log = rehearsal.log.map((line) => `${line}\n`).join('');
+  const log = rehearsal.log.map((line) => `${maskTimes(line)}\n`).join('');
   // The long log diff comes first, because people read the end of the output first.
   return {
     name,
@@ -103,22 +104,5 @@ function compareWithExpectedLog(name: string, log: string, folder: string): stri
       `expected.log is missing. The run printed:\n${log}Read it line by line, and when all of it is right: ${formatGoldenCommand(name, '--update ')}`,
     ];
   const expected = readFileSync(path, 'utf8');
-  if (expected === log) return [];
-  const differing = [formatUnifiedDiff(expected, log, stripTimestamp), formatTimestampDifference(expected, log)].filter(
-    (text) => text !== '',
-  );
-  return [`expected.log differs from what was printed:\n${differing.join('\n')}`];
-}
-
-/** The diff ignores timestamps, because one extra second at the start would otherwise change every later line. */
-function stripTimestamp(line: string): string {
-  return line.replace(/^T\+\d+:\d+:\d+/, '');
-}
-
-function formatTimestampDifference(expected: string, log: string): string {
-  const expectedLines = expected.split('\n');
-  const actualLines = log.split('\n');
-  const first = expectedLines.findIndex((line, at) => line !== actualLines[at]);
-  if (stripTimestamp(expectedLines[first] ?? '') !== stripTimestamp(actualLines[first] ?? '')) return '';
-  return `the first difference, line ${first + 1}, is only in the timestamp:\n-${expectedLines[first] ?? ''}\n+${actualLines[first] ?? ''}`;
+  return expected === log ? [] : [`expected.log differs from what was printed:\n${formatUnifiedDiff(expected, log)}`];
 }

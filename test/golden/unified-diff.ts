@@ -10,12 +10,9 @@ interface Line {
   readonly after: number;
 }
 
-/**
- * Returns the hunks without a file header, or an empty string if the texts are equivalent.
- * @param normalize Returns the part of a line to compare. Lines that differ only elsewhere are shown in their new form.
- */
-export function formatUnifiedDiff(before: string, after: string, normalize: (line: string) => string = (line) => line): string {
-  const lines = alignLines(before.split('\n'), after.split('\n'), normalize);
+/** Returns the hunks without a file header, or an empty string if the texts are equal. */
+export function formatUnifiedDiff(before: string, after: string): string {
+  const lines = alignLines(before.split('\n'), after.split('\n'));
   const near = lines.map((_line, at) =>
     lines.slice(Math.max(0, at - contextLines), at + contextLines + 1).some(({ mark }) => mark !== ' '),
   );
@@ -36,8 +33,8 @@ function formatHunk(hunk: readonly Line[]): string {
 }
 
 /** Aligns the lines by their longest common subsequence. */
-function alignLines(before: readonly string[], after: readonly string[], normalize: (line: string) => string): Line[] {
-  const lengths = computeCommonLengths(before.map(normalize), after.map(normalize));
+function alignLines(before: readonly string[], after: readonly string[]): Line[] {
+  const lengths = computeCommonLengths(before, after);
   const lines: Line[] = [];
   let at = 0;
   let to = 0;
@@ -45,7 +42,7 @@ function alignLines(before: readonly string[], after: readonly string[], normali
   while (at < before.length || to < after.length) {
     const left = before[at];
     const right = after[to];
-    if (left !== undefined && right !== undefined && normalize(left) === normalize(right)) {
+    if (right !== undefined && left === right) {
       push(' ', right);
       at++;
       to++;

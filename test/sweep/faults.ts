@@ -138,7 +138,8 @@ export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, 
     if (is) ({ count } = one);
     return is;
   };
-  const expect = fault.harms === undefined ? scenario.expect : relaxExpectations(scenario, fault.harms);
+  // Any fault may cost time.
+  const expect = { ...(fault.harms === undefined ? scenario.expect : relaxExpectations(scenario, fault.harms)), logs: [], takes: [] };
   const addsWindows = fault.windows !== undefined && !hasOwnWindows(scenario);
   const config = addsWindows ? { ...scenario.config, windows: fault.windows, time_zone: 'UTC' } : scenario.config;
   const rehearsal = await runScenario({ ...scenario, config, expect: fault.changesOutcome === true ? { run: expect.run } : expect }, main, {

@@ -6,6 +6,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RandomStream } from '../../sim/runtime/random.ts';
+import { readLogTimeMs } from '../../sim/scenario/log-expectations.ts';
+import { runScenario } from '../../sim/scenario/runner.ts';
 import type { ScenarioEnding } from '../../sim/scenario/runner-types.ts';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import type { Scenario } from '../../sim/scenario/scenario.ts';
@@ -66,34 +68,27 @@ export async function listFaultInjectionPoints(
 
 /** The built-in fault-free scenarios have no golden log. */
 export function hasGoldenLog({ name }: SweepScenario): boolean {
-  return existsSync(getGoldenLogPath(name));
-}
-
-function getGoldenLogPath(name: string): string {
-  return join(scenariosFolder, name, 'expected.log');
+  return faultFreeScenarios[name] === undefined;
 }
 
 /**
- * Samples times at which the golden log shows an event, and pairs each with a fault. It skips the part of the log that an earlier scenario
- * shares. Unlike `listFaultInjectionPoints`, it does not need to run the scenario.
+ * Samples times at which the scenario's log shows an event, and pairs each with a fault. It skips the part of the log that an earlier
+ * scenario shares.
  * @param known Hashes of the log prefixes of earlier scenarios. This scenario's are added.
  */
-export function sampleFaultTimesFromLog(
+export async function sampleFaultTimesFromLog(
   { name, scenario }: SweepScenario,
   known: Set<string>,
   { size, seed, faults }: { readonly size: number; readonly seed: number; readonly faults: readonly string[] },
-): readonly (SweepMoment & NamedScenario)[] {
+): Promise<readonly (SweepMoment & NamedScenario)[]> {
   const { intent: _intent, file: _file, do: _actions, expect: _expect, ...beginning } = scenario;
   let prefixHash = hashText(JSON.stringify(beginning));
-  const times = readFileSync(getGoldenLogPath(name), 'utf8')
-    .split('\n')
-    .flatMap((line) => {
-      prefixHash = hashText(`${prefixHash}${line}`);
-      const [, hours, minutes, seconds] = /^T\+(\d+):(\d\d):(\d\d) /.exec(line) ?? [];
-      if (known.has(prefixHash) || seconds === undefined) return [];
-      known.add(prefixHash);
-      return [((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000];
-    });
+  const times = (await runScenario(scenario, runProxrollAgent)).log.flatMap((line) => {
+    prefixHash = hashText(`${prefixHash}${line}`);
+    if (known.has(prefixHash)) return [];
+    known.add(prefixHash);
+    return [readLogTimeMs(line)];
+  });
   const random = new RandomStream(`sweep/${seed}/${name}`, false);
   const among = sweepFaults.filter(({ title }) => faults.includes(title));
   return sampleEvenly([...new Set(times)], size, seed).flatMap((timeMs) => {

@@ -90,9 +90,9 @@ test('injects a fault at the reported call, and deduplicates points among scenar
   const known = new Set<string>();
   const wanted = { size: 3, seed: 1, faults: ['killed after, back at once'] };
   const swept = readSweepScenario('answer-to-the-reboot-is-lost');
-  const [, moment] = sampleFaultTimesFromLog(swept, known, wanted);
+  const [, moment] = await sampleFaultTimesFromLog(swept, known, wanted);
   assert.ok(moment);
-  assert.deepEqual(sampleFaultTimesFromLog(swept, known, wanted), []);
+  assert.deepEqual(await sampleFaultTimesFromLog(swept, known, wanted), []);
   const { count, rehearsal, wrong } = await runWithFaultAt(moment);
   assert.ok(count > 0);
   assert.deepEqual(wrong, []);

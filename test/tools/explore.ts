@@ -51,8 +51,8 @@ async function tryFaultPoint(seed: number): Promise<Trial> {
   const names = listScenarioNames();
   const name = names[Math.floor(new RandomStream(`explore/${seed}`, false).next() * names.length)] ?? '';
   const faults = sweepFaults.map(({ title }) => title);
-  const [target] = sampleFaultTimesFromLog(readSweepScenario(name), new Set(), { size: 1, seed, faults });
-  if (target === undefined) throw new Error(`the golden log of ${name} is empty`);
+  const [target] = await sampleFaultTimesFromLog(readSweepScenario(name), new Set(), { size: 1, seed, faults });
+  if (target === undefined) throw new Error(`the log of ${name} is empty`);
   const { wrong, count } = await runWithFaultAt(target).catch(toFailedResult);
   const notes = [
     ...(count === 0 ? [] : [`Repeat it with: ${formatSweepCommand({ ...target, count })}`]),

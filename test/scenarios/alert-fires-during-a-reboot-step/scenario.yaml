@@ -10,3 +10,4 @@ expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }
   guests: { each: { running: true, at-home: true } }
+  takes: [{ from: 'DiskFailing (nas:9100) fires', to: 'run paused', between: [9m, 11m] }]

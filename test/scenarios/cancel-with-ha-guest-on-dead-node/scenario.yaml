@@ -6,4 +6,4 @@ config: { guests: { by_vmid: { 102: shutdown } } }
 do:
   - { when: pve2 goes down, node: pve2, does: never-returns }
   - { when: +5m after run paused, person: abandons }
-expect: { run: abandoned }
+expect: { run: abandoned, takes: [{ from: 'proxroll cancel', to: 'run cancelled', between: [0s, 25m] }] }

@@ -7,3 +7,4 @@ do:
 expect:
   run: abandoned
   guests: { 121: { running: true, interruptions: 0, at-home: true } }
+  takes: [{ from: 'proxroll cancel', to: 'is withdrawn', between: [0s, 10s] }]

@@ -18,3 +18,4 @@ config:
 expect:
   run: finished
   guests: { 104: { running: true, interruptions: 1 }, 105: { running: true, interruptions: 1 } }
+  takes: [{ from: 'vm 104 (shop) stopped on pve2', to: 'undone: vm 104', between: [10m, 12m] }]

@@ -10,3 +10,4 @@ expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }
   guests: { each: { running: true, interruptions: 0, at-home: true } }
+  takes: [{ from: 'never answers', to: 'run finished', between: [0s, 6m] }]

@@ -4,4 +4,4 @@ due: [pve2]
 config: { guests: { by_vmid: { 102: shutdown } } }
 do:
   - { when: pve2 goes down, clock: is-set-back, by: 1h }
-expect: { run: finished }
+expect: { run: finished, logs: ['(db) for at most 2 min'] }

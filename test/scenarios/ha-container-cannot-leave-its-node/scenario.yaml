@@ -16,3 +16,4 @@ expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0, maintenance: false } }
   guests: { each: { running: true, at-home: true } }
+  takes: [{ from: 'stopped (restart migration)', to: 'run paused', between: [0s, 1m] }]

@@ -11,3 +11,4 @@ expect:
   run: paused
   pause: guest.lost
   nodes: { pve2: { reboots: 0, maintenance: false } }
+  takes: [{ from: 'will not start any more', to: 'run paused', between: [0s, 3m] }]

@@ -11,3 +11,4 @@ expect:
   pause: drain.refused
   nodes: { pve2: { reboots: 0, packages-pending: 11, maintenance: false } }
   guests: { each: { running: true, interruptions: 0, at-home: true } }
+  takes: [{ from: 'refuses to migrate', to: 'run paused', between: [0s, 8m] }]

@@ -10,3 +10,4 @@ do:
 expect:
   run: paused
   pause: guest.lost
+  takes: [{ from: 'lost power', to: 'run paused', between: [2m, 10m] }]

@@ -15,3 +15,4 @@ expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0, maintenance: false } }
   guests: { each: { running: true, interruptions: 0, at-home: true } }
+  takes: [{ from: 'is in error', to: 'run paused', between: [0s, 15s] }]

@@ -8,3 +8,4 @@ do:
     link: cut
 expect:
   run: paused
+  takes: [{ from: 'is cut off', to: 'run paused', between: [29m, 31m] }]

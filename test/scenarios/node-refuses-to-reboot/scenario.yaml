@@ -14,3 +14,4 @@ expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }
   guests: { each: { running: true, interruptions: 0, at-home: true } }
+  takes: [{ from: 'reboot: started', to: 'run paused', between: [0s, 2m] }]

@@ -9,4 +9,4 @@ guests:
     shutdown-time: 40m
     inside: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }], services: [nginx.service] }
 config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }
-expect: { run: finished }
+expect: { run: finished, takes: [{ from: 'stopped on pve2', to: 'may still do so', between: [30m, 31m] }] }

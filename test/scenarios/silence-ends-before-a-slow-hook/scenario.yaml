@@ -9,4 +9,4 @@ config:
   guests: { patch: { 120: { name: wiki, update: update } } }
   alertmanager: http://192.0.2.9:9093
   hooks: { pool: { for: guests, after: /usr/local/sbin/slow } }
-expect: { run: finished }
+expect: { run: finished, takes: [{ from: 'undone: silence', to: 'succeeded', between: [10m, 11m] }] }

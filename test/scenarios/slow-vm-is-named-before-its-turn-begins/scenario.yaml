@@ -5,4 +5,4 @@ guests: { 101: { config: { agent: '1' }, inside: { pending: [{ name: vim, from: 
 config: { guests: { patch: { 101: web } } }
 do:
   - { when: guests/vm 101 (web)/refresh done, call: never, host: vm 101 (web), command: docker, times: 3 }
-expect: { run: finished }
+expect: { run: finished, takes: [{ from: 'look, fetch', to: 'has waited', between: [30s, 35s] }] }

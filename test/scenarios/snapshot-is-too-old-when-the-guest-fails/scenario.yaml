@@ -10,4 +10,4 @@ guests:
 config: { guests: { patch: { 120: { name: mailbox, snapshot: true } } } }
 do:
   - { when: guests/ct 120 (mailbox)/upgrade done, kill: agent, restart-after: 8h }
-expect: { run: finished, guests: { 120: { running: true, interruptions: 1 } } }
+expect: { run: finished, guests: { 120: { running: true, interruptions: 1 } }, logs: ['was kept (8 h'] }
