@@ -1,4 +1,6 @@
 /** The backups on the cluster's storages, the last attempt for each guest on each node, and the vzdump processes that are running. */
+import type { GuestWrite } from '../guests/guest-write.ts';
+import type { SimVolumeContents } from '../guests/volume-contents.ts';
 import type { SimGuest, SimGuestDisk } from '../guests/guest.ts';
 import { captureSystemState } from '../hosts/system-state.ts';
 import type { SimHosts } from '../world/environment.ts';
@@ -45,6 +47,8 @@ export interface SimBackup {
   isCorrupt?: boolean;
   readonly owner: BackupOwner;
   readonly content: BackupContent;
+  /** What was on each of its disks, by configuration key. */
+  readonly writes?: ReadonlyMap<string, GuestWrite | undefined>;
   /** The backup belongs to an earlier guest with this VMID. */
   readonly isOfDestroyed?: boolean;
 }
@@ -61,22 +65,32 @@ export interface SimBackupAttempt {
 /** By default, every guest was backed up in the night before the simulation starts. */
 export const defaultBackupAgeMs = 8 * 3_600_000;
 
+interface BackupWorld extends SimHosts {
+  readonly storages: SimStorages;
+  readonly contents: SimVolumeContents;
+}
+
 export class SimBackups {
   /** Stops the vzdump process of a task as a signal does. */
   readonly stopByTask = new Map<SimTask, () => void>();
   /** The tasks that wait for their node's vzdump lock. Any other running vzdump task holds it. */
   readonly waiting = new Set<SimTask>();
-  readonly #world: SimHosts & { readonly storages: SimStorages };
+  readonly #world: BackupWorld;
   readonly #attempts = new Map<string, SimBackupAttempt>();
   /** For each backup, the positions in the world's log between which it was listed. */
   readonly #lifetimes = new Map<SimBackup, { readonly from: number; to?: number }>();
 
-  constructor(world: SimHosts & { readonly storages: SimStorages }) {
+  constructor(world: BackupWorld) {
     this.#world = world;
   }
 
   get all(): readonly SimBackup[] {
     return [...this.#lifetimes].flatMap(([backup, { to }]) => (to === undefined ? [backup] : []));
+  }
+
+  /** Lists what the complete backups hold of each disk. */
+  listContents(): readonly (GuestWrite | undefined)[] {
+    return this.all.flatMap(({ bytes, writes }) => (bytes === undefined ? [] : [...(writes?.values() ?? [])]));
   }
 
   /** Returns the backups that existed just before the event at this position of the world's log. */
@@ -120,10 +134,11 @@ export class SimBackups {
   }
 
   remove(backup: SimBackup, how: 'pruned' | 'deleted', by: BackupOwner): void {
-    const { storages, log } = this.#world;
+    const { storages, log, contents } = this.#world;
     const { vmid, kind, storage, node, bytes = 0, owner } = backup;
     const wasRoomShort = this.#isRoomShort(storage, node);
-    this.#lifetimes.set(backup, { from: this.#lifetimes.get(backup)?.from ?? 0, to: log.entries.length });
+    const lifetime = { from: this.#lifetimes.get(backup)?.from ?? 0, to: log.entries.length };
+    contents.change(by === 'user', () => this.#lifetimes.set(backup, lifetime));
     storages.write(storage, this.#world.node(node), -bytes);
     const title = `${kind === 'qemu' ? 'vm' : 'ct'} ${vmid}`;
     log.record({ type: 'backup.removed', vmid, title, volid: this.getVolid(backup), how, by, owner, wasRoomShort });
@@ -192,6 +207,7 @@ export class SimBackups {
       bytes: spec.archiveBytes ?? getArchiveBytes(guest),
       compression: 'zst',
       content: captureBackupContent(guest),
+      writes: new Map(guest.backedUpDisks.map((disk) => [disk.key, this.#world.contents.getNoted(disk)])),
       notes,
       isProtected: spec.protected === true,
       owner: spec.byProxroll === true ? 'proxroll' : 'user',

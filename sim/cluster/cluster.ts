@@ -7,6 +7,7 @@ import type { SimCeph } from './ceph.ts';
 import type { SimUnifiController } from '../services/unifi-controller.ts';
 import type { SimCorosync } from './corosync.ts';
 import type { SimGuest } from '../guests/guest.ts';
+import type { SimVolumeContents } from '../guests/volume-contents.ts';
 import type { SimHaManager } from './ha/manager.ts';
 import type { SimMachines } from '../hosts/machines.ts';
 import type { MigrationWorld } from '../guests/migration.ts';
@@ -24,6 +25,7 @@ export interface SimCluster extends MigrationWorld {
   readonly corosync: SimCorosync;
   readonly pmxcfs: SimPmxcfs;
   readonly backups: SimBackups;
+  readonly contents: SimVolumeContents;
   readonly backupJobs: SimBackupJobs;
   readonly ceph: SimCeph;
   readonly ha: SimHaManager;

@@ -1,6 +1,8 @@
 /** Finds the volumes of guests in the pools under them, and keeps each pool's usage in step with its volumes. */
 import type { SimGuest, SimGuestDisk } from '../guests/guest.ts';
 import type { SimGuests } from '../guests/lifecycle.ts';
+import type { VolumeContent } from '../guests/guest-write.ts';
+import type { SimVolumeContents } from '../guests/volume-contents.ts';
 import { SimVolume } from '../guests/volume.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { SimHosts } from '../world/environment.ts';
@@ -9,6 +11,7 @@ import type { SimStorages } from './storages.ts';
 export interface PoolWorld extends SimHosts {
   readonly guests: SimGuests;
   readonly storages: SimStorages;
+  readonly contents: SimVolumeContents;
 }
 
 export interface PoolVolume {
@@ -28,11 +31,13 @@ export function listGuestVolumes(world: PoolWorld, guest: SimGuest): readonly Po
   const [largestZvol] = disks.filter((disk) => getType(disk) === 'zfspool').sort((a, b) => b.bytes - a.bytes);
   return disks.map((disk) => {
     const id = `${disk.storage}:${disk.volume}`;
-    const volume = guest.volumes.get(id) ?? createVolume(disk, disk === largestZvol ? guest.spec.thickDataBytes : undefined);
+    const volume =
+      guest.volumes.get(id) ??
+      createVolume(disk, world.contents.getContent(guest, disk), disk === largestZvol ? guest.spec.thickDataBytes : undefined);
     const found = { guest, disk, volume, node: world.node(guest.node), storage: disk.storage, type: getType(disk) };
     // The initial usage of a pool already includes the snapshots that a guest starts with.
-    if (guest.volumes.has(id)) changeVolume(world, found, () => followListedSnapshots(found));
-    else followListedSnapshots(found);
+    if (guest.volumes.has(id)) changeVolume(world, found, () => followListedSnapshots(world, found));
+    else followListedSnapshots(world, found);
     guest.volumes.set(id, volume);
     return found;
   });
@@ -61,16 +66,16 @@ export function restoreSystem({ guest, disk }: PoolVolume, snapshot: string): vo
   guest.isFreshlyRolledBack = true;
 }
 
-function createVolume({ volume, bytes }: SimGuestDisk, thickDataBytes: number | undefined): SimVolume {
+function createVolume({ volume, bytes }: SimGuestDisk, content: VolumeContent, thickDataBytes: number | undefined): SimVolume {
   // The volume ID of a linked clone has its base before a slash.
   const name = volume.split('/').at(-1) ?? volume;
-  if (thickDataBytes === undefined) return new SimVolume(name, bytes, 0);
+  if (thickDataBytes === undefined) return new SimVolume(name, bytes, 0, content);
   // ZFS also reserves room for a thick zvol's metadata.
-  return new SimVolume(name, thickDataBytes, Math.ceil((Math.max(thickDataBytes, bytes) * 65) / 64));
+  return new SimVolume(name, thickDataBytes, Math.ceil((Math.max(thickDataBytes, bytes) * 65) / 64), content);
 }
 
 /** A world's description, or a test, lists snapshots without running the storage's commands. */
-function followListedSnapshots({ guest, volume, type }: PoolVolume): void {
+function followListedSnapshots({ contents }: PoolWorld, { guest, volume, type }: PoolVolume): void {
   const external = type === 'zfspool' ? guest.externalSnapshots : [];
   const listExternalAfter = (previous: string | undefined): readonly string[] =>
     external
@@ -80,7 +85,7 @@ function followListedSnapshots({ guest, volume, type }: PoolVolume): void {
   for (const name of volume.listedNames) {
     if (names.includes(name)) continue;
     volume.listedNames.delete(name);
-    volume.deleteSnapshot(name);
+    if (volume.findSnapshot(name) !== undefined) contents.change(true, () => volume.deleteSnapshot(name));
   }
   for (const name of names) {
     if (volume.listedNames.has(name) || guest.incomplete.has(name)) continue;

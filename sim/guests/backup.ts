@@ -237,7 +237,7 @@ export class GuestBackup {
   }
 
   async #writeArchive(): Promise<void> {
-    const { backups, storages } = this.#world;
+    const { backups, storages, contents } = this.#world;
     const { node } = this.#worker;
     const { storage, compression, isProtected, owner } = this.#request;
     const { vmid, kind } = this.#guest;
@@ -247,6 +247,7 @@ export class GuestBackup {
       ...{ vmid, kind, storage, compression, owner, node: node.name, atMs: this.#beganMs },
       ...{ bytes: undefined, notes: undefined, isProtected: false },
       content: captureBackupContent(this.#guest, this.#world.pmxcfs.read(node, `firewall/${vmid}.fw`)),
+      writes: new Map(this.#guest.backedUpDisks.map((disk) => [disk.key, contents.getContent(this.#guest, disk).read()])),
     };
     const name = backups.getVolid(unfinished).replace(/^[^/]+\//, '');
     this.#info(

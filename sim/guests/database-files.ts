@@ -1,10 +1,5 @@
 /** The database files of a simulated guest. One without `ageMs` is written all the time. */
 import type { SimProcess } from '../hosts/process.ts';
-import type { SimGuest } from './guest.ts';
-
-export function writesToDatabase({ spec }: SimGuest): boolean {
-  return spec.inside?.databaseFiles?.some(({ ageMs }) => ageMs === undefined) === true;
-}
 
 export function printWrittenDatabaseFiles(process: SimProcess): number {
   const { argv, world, node } = process;

@@ -8,11 +8,13 @@ import type { SimStorages } from '../cluster/storages.ts';
 import type { SimHosts } from '../world/environment.ts';
 import type { SimTasks } from '../cluster/tasks.ts';
 import { guestStopDescriptions } from './stop-causes.ts';
+import type { SimVolumeContents } from './volume-contents.ts';
 
 interface GuestWorld extends SimHosts {
   readonly storages: SimStorages;
   readonly machines: { at(address: string): SimNode | undefined };
   readonly tasks: SimTasks;
+  readonly contents: SimVolumeContents;
   readonly pmxcfs: { readonly guestList: { recordWrite(vmid: number): void } };
   readonly ha: { scheduleRound(): void };
 }
@@ -75,7 +77,8 @@ export class SimGuests {
     this.#world.pmxcfs.guestList.recordWrite(guest.vmid);
     guest.exists = false;
     guest.status = 'stopped';
-    this.#all = this.#all.filter((other) => other !== guest);
+    // A restore that deletes a guest has freed its volumes before, so only a person's deletion takes snapshots with it.
+    this.#world.contents.change(true, () => (this.#all = this.#all.filter((other) => other !== guest)));
   }
 
   wasDeleted(vmid: number): boolean {
@@ -218,6 +221,7 @@ export class SimGuests {
   }
 
   #change(guest: SimGuest, status: SimGuest['status']): void {
+    this.#world.contents.noteWrites(guest);
     guest.statusBefore = guest.status;
     guest.status = status;
     guest.changedAtMs = this.#world.timers.now();

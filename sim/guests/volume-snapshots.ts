@@ -6,9 +6,11 @@ import type { Argv } from '../../src/ports/shell.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
 import { changeVolume, type PoolVolume } from '../cluster/pools.ts';
 import { findThinVolumeRefusal, formatThinSnapshotName, volumeGroup } from '../cluster/thin-pool.ts';
+import type { SimCommandResult } from '../hosts/process-types.ts';
 
 export interface StorageTask {
   readonly world: SimCluster;
+  readonly isByOperator?: boolean;
   log(line: string): void;
 }
 
@@ -16,7 +18,8 @@ type StorageResult = Promise<string | undefined>;
 
 /** As in `run_command`, the last line of a failed command's error output becomes the error, and the others are logged. */
 async function runStorageCommand(task: StorageTask, { node }: PoolVolume, argv: Argv, what: string): StorageResult {
-  const { exitCode, stdout, stderr } = await task.world.execute(node, argv);
+  const start = (): Promise<SimCommandResult> => task.world.execute(node, argv);
+  const { exitCode, stdout, stderr } = await (task.isByOperator === true ? task.world.log.withoutRecordingCommands(start) : start());
   const lines = `${stdout}${stderr}`.split('\n').filter((line) => line !== '');
   const error = exitCode === 0 ? undefined : `${what} error: ${lines.pop() ?? ''}`;
   for (const line of lines) task.log(line);
@@ -74,8 +77,13 @@ async function deleteVolumeSnapshot(task: StorageTask, found: PoolVolume, name: 
   const { thin, zfs } = getPaths(found, name);
   if (found.type === 'zfspool') return runStorageCommand(task, found, ['zfs', 'destroy', zfs], 'zfs');
   if (found.type === 'lvmthin') return runStorageCommand(task, found, ['lvremove', '-f', thin], `lvremove snapshot '${thin}'`);
-  changeVolume(task.world, found, () => found.volume.deleteSnapshot(name));
+  changeOtherVolume(task, found, () => found.volume.deleteSnapshot(name));
   return undefined;
+}
+
+/** Changes a volume on a storage whose commands are not simulated. */
+function changeOtherVolume({ world, isByOperator = false }: StorageTask, found: PoolVolume, change: () => void): undefined {
+  world.contents.change(isByOperator, () => changeVolume(world, found, change));
 }
 
 /** This is all that Proxmox VE checks before it stops and locks the guest. */
@@ -95,7 +103,8 @@ export async function checkRollbackIsPossible({ world }: StorageTask, volumes: r
 export function listRollbackSteps(task: StorageTask, found: PoolVolume, name: string): readonly (() => StorageResult)[] {
   const { thin, origin, zfs } = getPaths(found, name);
   if (found.type === 'zfspool') return [() => runStorageCommand(task, found, ['zfs', 'rollback', zfs], 'zfs')];
-  if (found.type !== 'lvmthin') return [async () => void changeVolume(task.world, found, () => found.volume.discardWrites())];
+  if (found.type !== 'lvmthin')
+    return [async () => changeOtherVolume(task, found, () => found.volume.discardWrites(found.volume.findSnapshot(name)))];
   return [
     () => runStorageCommand(task, found, ['lvremove', '-f', origin], `lvremove '${origin}'`),
     () => runStorageCommand(task, found, ['lvcreate', '-kn', '-n', found.volume.name, '-s', thin], `lvm rollback '${thin}'`),

@@ -2,8 +2,11 @@
  * A guest's disk as its storage sees it: its snapshots, and the space that they and the disk take. Blocks are only counted, so what is
  * replaced is taken to be the newest data that a snapshot still shares with the disk.
  */
+import type { GuestWrite, VolumeContent } from './guest-write.ts';
+
 export interface VolumeSnapshot {
   readonly name: string;
+  readonly content: GuestWrite | undefined;
   /** Orders snapshots and bookmarks, as ZFS's `createtxg` does. */
   readonly serial: number;
   /** The data that was written between the previous snapshot and this one. */
@@ -32,6 +35,7 @@ export class SimVolume {
     public writtenBytes: number,
     /** ZFS's `refreservation`, which only a thick zvol has. */
     readonly reservedBytes: number,
+    readonly content: VolumeContent,
   ) {}
 
   get unusedReservationBytes(): number {
@@ -59,7 +63,8 @@ export class SimVolume {
   }
 
   takeSnapshot(name: string): VolumeSnapshot {
-    const snapshot = { name, serial: ++this.#lastSerial, addedBytes: this.writtenBytes, replacedBytes: 0, holds: [], clones: [] };
+    const sizes = { addedBytes: this.writtenBytes, replacedBytes: 0 };
+    const snapshot = { name, serial: ++this.#lastSerial, content: this.content.read(), ...sizes, holds: [], clones: [] };
     this.snapshots = [...this.snapshots, snapshot];
     this.writtenBytes = 0;
     return snapshot;
@@ -77,8 +82,9 @@ export class SimVolume {
     this.snapshots = this.snapshots.filter((other) => other !== snapshot);
   }
 
-  /** Discards what was written since the latest snapshot. */
-  discardWrites(): void {
+  /** Returns to a snapshot, and frees what was written since the latest one. */
+  discardWrites(snapshot: VolumeSnapshot | undefined = this.snapshots.at(-1)): void {
+    this.content.replace(snapshot?.content);
     this.writtenBytes = 0;
     const latest = this.snapshots.at(-1);
     if (latest !== undefined) latest.replacedBytes = 0;

@@ -6,6 +6,7 @@ import type { KillCause, RunningProcess } from './process-types.ts';
 
 export class SimProcess implements RunningProcess {
   readonly startedAtMs: number;
+  readonly isByOperator: boolean;
   stdout = '';
   stderr = '';
   /** Long-running programs set this callback to react to being killed. */
@@ -26,6 +27,7 @@ export class SimProcess implements RunningProcess {
     readonly stdin: string,
   ) {
     this.startedAtMs = world.timers.now();
+    this.isByOperator = world.log.isOperatorTyping;
   }
 
   /** Prints each line to stdout, followed by a newline. */

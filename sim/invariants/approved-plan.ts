@@ -96,12 +96,14 @@ export function findUnapprovedChange(history: RunHistory): string | undefined {
   return findUnplannedBackup(history, false);
 }
 
-/** Finds a backup, or with `isFreeze` a backup that interrupts its guest, which no binding plan announces. */
+/** Finds a backup, or with `isFreeze` a backup that interrupts its guest, which no binding plan announces. A save is part of its rollback. */
 function findUnplannedBackup(history: RunHistory, isFreeze: boolean): string | undefined {
   for (const command of history.world.log.commands) {
     if (command.action !== 'backup' || (isFreeze && !command.interrupts)) continue;
-    const { machine, storage, atMs } = command;
-    const isPlanned = findBindingPlans(history, atMs)
+    const { machine, vmid, storage, atMs, wasUp } = command;
+    const plans = findBindingPlans(history, atMs);
+    if (!wasUp && plans?.some((plan) => isPlannedRollback(plan, vmid, atMs, history) || isRequestedSave(plan, machine)) === true) continue;
+    const isPlanned = plans
       ?.flatMap(({ machines = [] }) => machines.flatMap(({ node, steps }) => (node === machine ? steps : [])))
       .some(({ backup }) => (isFreeze ? backup?.freeze === 'copy' : backup?.storage === storage));
     const phrases = ['is patched too', isFreeze ? 'is frozen' : `is backed up to ${storage}`];
@@ -109,6 +111,10 @@ function findUnplannedBackup(history: RunHistory, isFreeze: boolean): string | u
       return `${machine} was ${isFreeze ? 'interrupted for its backup' : `backed up to ${storage}`}, but the approved plan does not announce that`;
   }
   return undefined;
+}
+
+function isRequestedSave({ machines = [] }: Plan, machine: string): boolean {
+  return machines.some(({ node, steps }) => node === machine && steps.some(({ kind }) => kind.endsWith(':save-state')));
 }
 
 /** Nearly every machine has a `lateRestart`, but its plan mentions that only if it also has `restartCauses`. */

@@ -59,7 +59,7 @@ import { checkNoMoveToOlderVersion } from './versions.ts';
 import { checkCommandOnlyRespected } from './update-commands.ts';
 import { checkSchedulesKept } from './schedules.ts';
 import { separateOverlappingRuns } from './overlapping-runs.ts';
-import { checkDiscardedDataSaved } from './saved-state.ts';
+import { checkNoWriteLost, checkSharedDataLeftToOwner } from './saved-state.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -93,7 +93,8 @@ export const invariants: readonly Invariant[] = [
   { number: 20, name: 'no node is rebooted that could not boot again', findViolation: checkRebootedNodesBootable },
   { number: 21, name: 'nothing changes without the required approval', findViolation: checkAdmittedBeforeChanges },
   { number: 22, name: 'no rollback discards more than 30 minutes of data', findViolation: checkNoStaleRollback },
-  { number: 95, name: 'a rollback first saves the database writes that it discards', findViolation: checkDiscardedDataSaved },
+  { number: 95, name: 'no write is lost without --no-save', findViolation: checkNoWriteLost, seesAllRuns: true },
+  { number: 96, name: 'no guest whose data others use is rolled back unasked', findViolation: checkSharedDataLeftToOwner },
   { number: 23, name: 'no running guest loses its storage', findViolation: checkStorageStaysAvailable, seesAllRuns: true },
   { number: 24, name: 'everything that a successful run restarted responds again', findViolation: checkRestartedGuestsRespond },
   { number: 25, name: 'no Ceph daemon is restarted twice', findViolation: checkCephDaemonsRestartedOnce },

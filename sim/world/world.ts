@@ -17,6 +17,7 @@ import { WorldLog } from './events.ts';
 import { SimGuest } from '../guests/guest.ts';
 import { assignGuestUidsOnWrite } from '../guests/uid.ts';
 import { SimGuests } from '../guests/lifecycle.ts';
+import { SimVolumeContents } from '../guests/volume-contents.ts';
 import { SimHaManager } from '../cluster/ha/manager.ts';
 import type { SimMigration } from '../guests/migration.ts';
 import { SimMachines } from '../hosts/machines.ts';
@@ -73,6 +74,7 @@ export class World {
   readonly tasks: SimTasks;
   readonly storages: SimStorages;
   readonly backups: SimBackups;
+  readonly contents: SimVolumeContents;
   readonly backupJobs: SimBackupJobs;
   readonly links: SimLinks;
   readonly corosync: SimCorosync;
@@ -112,6 +114,7 @@ export class World {
     this.log = new WorldLog(timers);
     this.tasks = new SimTasks(timers);
     this.storages = new SimStorages(spec, timers);
+    this.contents = new SimVolumeContents(this);
     this.backups = new SimBackups(this);
     this.backupJobs = new SimBackupJobs(this);
     this.links = new SimLinks(spec, timers);
@@ -240,7 +243,10 @@ export class World {
       lacksProduct(node, argv[0]);
     const hasNoDocker = argv[0] === 'docker' && node.containers === undefined;
     const program = isMissing || hasNoDocker ? undefined : simulatedPrograms[argv[0]];
-    const exitCode = program === undefined ? process.fail(127, `sh: 1: ${argv[0]}: not found`) : program(process);
+    const exitCode =
+      program === undefined
+        ? process.fail(127, `sh: 1: ${argv[0]}: not found`)
+        : this.contents.change(process.isByOperator, () => program(process));
     if (typeof exitCode === 'number') {
       node.processes.delete(process);
       return { exitCode, stdout: process.stdout, stderr: process.stderr };

@@ -20,6 +20,7 @@ import { plantedReturnBugs } from './return-bugs.ts';
 import { plantedPromiseBugs } from './promise-bugs.ts';
 import { plantedReportBugs } from './report-bugs.ts';
 import { plantedBackupBugs } from './backup-bugs.ts';
+import { plantedSaveBugs } from './save-bugs.ts';
 import { plantedCanaryBugs } from './canary-bugs.ts';
 import { plantedSelectorBugs } from './selector-bugs.ts';
 import { plantedUpdateBugs } from './update-bugs.ts';
@@ -110,6 +111,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedReportBugs,
   ...plantedSelectorBugs,
   ...plantedBackupBugs,
+  ...plantedSaveBugs,
   {
     invariant: 33,
     bug: 'a node on an older release is taken for a suitable migration target',

@@ -427,15 +427,6 @@ do: [{ when: pve/pve2/reboot acting, alertmanager: receives, alert: DiskFailing,
     ports: withHiddenPackage('pve-manager'),
   },
   {
-    invariant: 95,
-    bug: 'a guest runs between its save and its rollback',
-    scenario: `world: empty
-nodes: { pve1: {} }
-guests: { 120: { kind: lxc, name: shop, on: pve1, inside: { services: [nginx.service], update-command: { breaks: [nginx.service] } } } }
-config: { guests: { patch: { 120: { name: shop, snapshot: true, update: update-shop } } } }`,
-    ports: withStrayCommand({ before: /pct rollback/, on: { name: 'pve1', own: true }, argv: ['pct', 'start', '120'] }),
-  },
-  {
     invariant: 87,
     bug: 'a guest is handed back to HA ahead of its rollback',
     scenario: `world: empty

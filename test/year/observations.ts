@@ -137,7 +137,6 @@ export class Observations {
   readonly actions: (Occurrence & { readonly isNeeded: boolean })[] = [];
   readonly typedCommands: TypedCommand[] = [];
   readonly rollbacks: (Occurrence & { readonly machine: string; readonly wasHealthy: boolean })[] = [];
-  readonly needlessLosses: Occurrence[] = [];
   readonly keptSnapshots = new Set<string>();
   readonly outlivedSnapshots: Occurrence[] = [];
   readonly obstructingSnapshots: Occurrence[] = [];

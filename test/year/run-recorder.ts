@@ -95,6 +95,8 @@ export class RunRecorder {
     try {
       this.seen.brokenInvariants.push(...listBrokenInvariants(this.#buildHistory(run, output)).map((text) => ({ atMs, text })));
     } finally {
+      // The next run looks for the saved writes again, but does not answer for those that are lost already.
+      this.program.world.contents.forget(this.program.world.contents.listLost());
       for (const [apt, pending] of current) apt.pending = pending;
     }
   }

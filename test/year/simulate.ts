@@ -17,7 +17,6 @@ import { receiverOrigin, type YearSite } from './sites.ts';
 import { readStatus } from './status-reading.ts';
 import { ownNode, SimSystemd } from './systemd.ts';
 import { recordUnfixedDays } from './unfixed-days.ts';
-import { watchUnsavedRollbacks } from './unsaved-rollbacks.ts';
 import { WorldSampler } from './world-sampler.ts';
 import { KeptSnapshotJudge } from './kept-snapshots.ts';
 
@@ -93,7 +92,6 @@ function startSite(options: YearOptions, program: SimulatedProgram, seen: Observ
   const life = new Life(site, program, owner, seen, note);
   const sampler = new WorldSampler(life, seen);
   const keptSnapshots = new KeptSnapshotJudge(life, seen);
-  watchUnsavedRollbacks(world, site.backupJob.storage, seen);
   program.caller = 'root';
   program.onTold = (_receiver, notification) => {
     sampler.sampleDamage();

@@ -59,13 +59,10 @@ testDays('stock-zfs', 3, 6, [
   ['bad-release', '112', 4, 15],
 ]);
 
-test('a stock server misses a target if its containers have no backup storage', async () => {
+test('a stock server loses no write although its containers have no backup storage', async () => {
   const suggested = await openYearSite('stock-zfs');
   const site = { ...suggested, config: suggested.config.replace(/(type:ct: .*), backup: local/, '$1') };
   const events = [{ name: 'bad-release', subject: '112', day: 4, until: 15 }] as const;
   const seen = await simulateDays({ site, seed: 0, events, firstDay: 4, days: 2 });
-  assert.match(
-    (await withSiteTimeZone(() => formatMisses(judgeYear(seen)))).join('\n'),
-    /^rollbacks that discard unsaved writes that would have fitted: .* ct 112 was not saved, although local had room for it$/m,
-  );
+  assert.deepEqual([seen.rollbacks.map(({ machine }) => machine), seen.brokenInvariants], [['ct 112'], []]);
 });

@@ -146,7 +146,7 @@ export function isLastStateSaved({ world }: SimProcess, guest: SimGuest): boolea
 }
 
 function toStorageTask(process: SimProcess): StorageTask {
-  return { world: process.world, log: (line) => process.out(line) };
+  return { world: process.world, isByOperator: process.isByOperator, log: (line) => process.out(line) };
 }
 
 /** A snapshot and the writes after it take about this much of a thin pool's metadata. */

@@ -30,6 +30,7 @@ export function simulateLvcreate(process: SimProcess): number {
   if (snapshot === undefined && name.startsWith(prefix)) volume.takeSnapshot(name.slice(prefix.length));
   else if (snapshot !== undefined && name === volume.name) {
     volume.missingFor = undefined;
+    volume.content.replace(volume.findSnapshot(snapshot)?.content);
     restoreSystem(found, snapshot);
     world.log.record({ type: 'volume', vmid: guest.vmid, title: guest.title, volume: name, exists: true });
   } else return process.fail(3, `  this world knows only the volumes of guests and their snapshots, not ${name}`);
@@ -47,6 +48,7 @@ export function simulateLvremove(process: SimProcess): number {
   changeVolume(world, found, () => (snapshot === undefined ? volume.discardWrites() : volume.deleteSnapshot(snapshot)));
   const { isUnhealthy } = world.storages.getPool(storage, node);
   if (snapshot === undefined) {
+    volume.content.replace(undefined);
     volume.missingFor = guest.lockedForSnapshot ?? volume.snapshots.at(-1)?.name ?? '';
     world.log.record({ type: 'volume', vmid: guest.vmid, title: guest.title, volume: volume.name, exists: false });
   }
