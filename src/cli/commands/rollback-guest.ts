@@ -12,7 +12,6 @@ import { refuseIfBlocked, findBlockingRun } from '../unfinished-run.ts';
 import { notStartedOutput } from '../json/status.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { Exit } from '../errors/exit-codes.ts';
-import { isCompleteSave } from '../../model/plan/rollback-save.ts';
 
 export interface GuestRollbackOptions {
   readonly snapshot?: string;
@@ -42,7 +41,7 @@ export async function rollBackGuest(
   if ((await presentSingleNodePlan(session, actions, planned, { accept, dryRun, json })) === 'ended') return;
   const { rollback, plan } = planned;
   const saves = (plan.machines ?? []).flatMap(({ steps }) => steps.flatMap(({ save }) => save ?? []));
-  const isFinal = !saves.every(isCompleteSave);
+  const isFinal = rollback.skipsSave === true;
   if (!yes && saves.some(({ kind }) => kind === 'backup'))
     session.printNotice('If you need nothing from its present state, --no-save spares the time of that backup.');
   const loss = `${isFinal ? 'permanently lose' : 'set aside its'} changes since ${formatZonedDateTime(rollback.snapshotAtMs)}`;

@@ -58,6 +58,8 @@ export interface ProblemFacts extends Partial<TurnBrief>, Pick<UnfinishedWork, '
   readonly isUnverified?: true;
   /** Set while a copy holds what the rollback has discarded. */
   readonly savedUntilMs?: number;
+  /** True if the save of its rollback still exists. */
+  readonly isSaved?: true;
   /** True if that copy is a backup which lacks some volumes or paths. */
   readonly isSavePartial?: true;
   /** The copy from before the problem. `snapshot` is its name, unless it is a backup that can only become a new guest. */
@@ -238,7 +240,8 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
       repeatsOldDamage: fault.repeatsOldDamage,
       state: findState(record, fault),
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
-      savedUntilMs: saved?.retention?.untilMs,
+      isSaved: saved !== undefined || undefined,
+      savedUntilMs: saved && 0,
       isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
       wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: findRollbackName(copy, record) }) },
     } as const),

@@ -21,7 +21,6 @@ import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import { getRestorePaths, type RestoredGuest } from '../../../model/guests/guest-restore.ts';
 import { mib } from '../../../model/text/format.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
-import { isSearchComplete, searchTimeoutMs } from './database-files.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { findSetting, listArchivedKeys, listVolumeOptions, parseRestoreConfig } from './config-text.ts';
 
@@ -101,6 +100,15 @@ export function failedWriteQuery(lastS: number): Query<string | undefined> {
     if (exitCode > 1) throw fail();
     return new RegExp(`${pattern}+`).exec(stdout)?.[0].slice(0, 100);
   });
+}
+
+const searchTimeoutMs = 60_000;
+
+/** Files vanish during a search. What root cannot enter, such as an unprivileged container's lost+found, no application has written. */
+function isSearchComplete({ exitCode, stderr }: { readonly exitCode: number; readonly stderr: string }): boolean {
+  const errors = nonEmptyLines(stderr);
+  const hasOnlyGaps = errors.length > 0 && errors.every((line) => /(No such file or directory|Permission denied)$/.test(line));
+  return exitCode === 0 || (exitCode === 1 && hasOnlyGaps);
 }
 
 /** Lists the `.pxarexclude` files on these file systems of a container. */
