@@ -63,14 +63,15 @@ function readProtectionSetting(
  * `backup`, a guest that cannot have one may go without.
  */
 export function readSnapshotDemand(vmid: number, configured: ConfiguredWorld): 'required' | 'if-possible' | 'none' | undefined {
-  const [snapshot = false, conflicting] = readProtectionSetting(vmid, 'snapshot', configured);
+  const [snapshot = 'if-possible', conflicting] = readProtectionSetting(vmid, 'snapshot', configured);
   if (conflicting !== undefined) return undefined;
   if (snapshot === false) return 'none';
   return snapshot === 'if-possible' || readBackupStorage(vmid, configured) !== undefined ? 'if-possible' : 'required';
 }
 
 export function isRollbackLeftToOwner(vmid: number, configured: ConfiguredWorld): boolean {
-  return readProtectionSetting(vmid, 'snapshot', configured).every((value) => value === 'keep' || value === false);
+  const values = readProtectionSetting(vmid, 'snapshot', configured);
+  return values.length > 0 && values.every((value) => value === 'keep' || value === false);
 }
 
 export function readBackupStorage(vmid: number, configured: ConfiguredWorld): string | undefined {

@@ -16,6 +16,7 @@ export type MachineSettings = Omit<EntrySettings, 'name' | 'ssh' | 'checks' | 's
 };
 
 export const defaultMachineSettings: MachineSettings = { snapshot: false, checks: [] };
+export const defaultGuestSettings: MachineSettings = { ...defaultMachineSettings, snapshot: 'if-possible' };
 
 export type PatchCandidate = SelectableGuest & { readonly template?: boolean };
 
@@ -88,7 +89,7 @@ function resolveSettings({ guests }: GuestsConfig, guest: SelectableGuest): read
  */
 export function resolveGuestPatchSettings(config: GuestsConfig, guest: SelectableGuest): MachineSettings {
   const values = resolveSettings(config, guest).flatMap(([key, found]) => (found.kind === 'set' ? [[key, found.value] as const] : []));
-  return { ...defaultMachineSettings, ...Object.fromEntries(values) };
+  return { ...defaultGuestSettings, ...Object.fromEntries(values) };
 }
 
 export function findSettingsConflict(config: GuestsConfig, guest: SelectableGuest): PatchConflict | undefined {

@@ -6,6 +6,7 @@ import { listUnknownSelectorKinds, type SelectableGuest } from '../model/guest-s
 import { valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import {
   decideGuestSelection,
+  defaultGuestSettings,
   defaultMachineSettings,
   findGuestConfigByVmid,
   resolveGuestPatchSettings,
@@ -18,7 +19,8 @@ import { limitMachineSettings } from './schedules.ts';
 import type { RunConfig } from './run-config.ts';
 
 export type UnifiControllerConfig = Extract<Config['machines'][string], { readonly kind: 'unifi' }>;
-export type MachineConfig = Exclude<Config['machines'][string], { readonly kind: 'unifi' }>;
+type MachineEntry = Exclude<Config['machines'][string], { readonly kind: 'unifi' }>;
+export type MachineConfig = MachineEntry & Pick<MachineSettings, 'snapshot'>;
 
 /**
  * Identifies a guest or another machine. A guest is identified by `guest.vmid`. For any other machine, `node` holds the name of its entry
@@ -38,7 +40,11 @@ type GuestsAndMachinesConfig = Pick<RunConfig, 'guests' | 'machines' | 'spec'>;
 
 /** Returns the name and settings of every entry under `machines`, except UniFi controllers. */
 export function listConfiguredMachines({ machines }: Pick<RunConfig, 'machines'>): readonly (readonly [string, MachineConfig])[] {
-  return Object.entries(machines).flatMap(([name, machine]) => (machine.kind === 'unifi' ? [] : [[name, machine] as const]));
+  return Object.entries(machines).flatMap(([name, machine]) => (machine.kind === 'unifi' ? [] : [[name, withDefaults(machine)] as const]));
+}
+
+function withDefaults(entry: MachineEntry): MachineConfig {
+  return { ...entry, snapshot: entry.snapshot ?? (entry.vmid === undefined ? defaultMachineSettings : defaultGuestSettings).snapshot };
 }
 
 export function listUnifiControllers({ machines }: Pick<RunConfig, 'machines'>): readonly (readonly [string, UnifiControllerConfig])[] {

@@ -277,6 +277,7 @@ config:
   moved_packages: go-on
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 101
       name: guest101

@@ -372,6 +372,7 @@ config:
   repair_dpkg: always
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

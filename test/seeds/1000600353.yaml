@@ -89,6 +89,7 @@ config:
       all: shutdown
     patch:
       all:
+        snapshot: false
         upgrade: full
         reboot: when-needed
   schedules:
@@ -129,6 +130,7 @@ do:
           all: shutdown
         patch:
           all:
+            snapshot: false
             upgrade: full
             reboot: when-needed
       schedules:

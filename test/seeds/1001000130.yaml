@@ -206,6 +206,7 @@ config:
       "300": shutdown
     patch:
       "101":
+        snapshot: false
         name: guest101
   excluded_nodes:
     - pve1
@@ -226,6 +227,7 @@ config:
     newest: 3d
   machines:
     files:
+      snapshot: false
       kind: omv
       vmid: 300
       name: guest300

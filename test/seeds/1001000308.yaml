@@ -344,8 +344,10 @@ config:
       "301": shutdown
     patch:
       "300":
+        snapshot: false
         name: guest300
       "301":
+        snapshot: false
         name: guest301
   deactivate_rebalance: true
   on_repository_change: continue

@@ -168,6 +168,7 @@ config:
       ssh:
         user: admin
     files:
+      snapshot: false
       kind: omv
       vmid: 200
       name: guest200

@@ -358,6 +358,7 @@ config:
     - proxmox-*
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

@@ -173,6 +173,7 @@ config:
   new_kernel: try-or-block
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 101
       name: guest101

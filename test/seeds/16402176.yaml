@@ -215,6 +215,7 @@ config:
     patch: {}
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 300
       name: guest300

@@ -213,10 +213,12 @@ config:
   clean_up: autoclean
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 202
       name: guest202
     files:
+      snapshot: false
       kind: omv
       vmid: 300
       name: guest300

@@ -217,6 +217,7 @@ config:
   kernel_errors: warn
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 201
       name: guest201

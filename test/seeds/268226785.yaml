@@ -274,6 +274,7 @@ config:
     - pve3
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

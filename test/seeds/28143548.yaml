@@ -226,6 +226,7 @@ config:
       kind: linux
       host: 192.0.2.6
     backup:
+      snapshot: false
       kind: pbs
       vmid: 300
       name: guest300

@@ -273,8 +273,10 @@ config:
     by_vmid: {}
     patch:
       "200":
+        snapshot: false
         name: guest200
       "300":
+        snapshot: false
         name: guest300
   kernel_errors: warn
   deactivate_proxlb: true

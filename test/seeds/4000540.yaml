@@ -383,6 +383,7 @@ config:
   repair_dpkg: never
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

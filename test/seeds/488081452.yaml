@@ -406,6 +406,7 @@ config:
       "881": shutdown
     patch:
       "100":
+        snapshot: false
         name: guest100
       "101":
         name: guest101

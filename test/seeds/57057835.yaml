@@ -249,6 +249,7 @@ config:
   clean_up: autoclean
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 200
       name: guest200

@@ -184,6 +184,7 @@ config:
   reboot_by: quick
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

@@ -362,6 +362,7 @@ config:
     - libold*
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 200
       name: guest200

@@ -312,13 +312,16 @@ config:
     by_vmid: {}
     patch:
       "201":
+        snapshot: false
         name: guest201
       "302":
+        snapshot: false
         name: guest302
         update: update
   repair_dpkg: never
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 101
       name: guest101

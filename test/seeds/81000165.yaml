@@ -285,12 +285,13 @@ config:
       type:ct: shutdown
     patch:
       "101":
+        snapshot: false
         name: guest101
         update: update
-      type:ct: true
+      type:ct: { snapshot: false }
       type:vm: never
-      pool:prod: true
-      guest200: {}
+      pool:prod: { snapshot: false }
+      guest200: { snapshot: false }
   new_kernel: try
   kernel_errors: warn
   excluded_nodes:

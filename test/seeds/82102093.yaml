@@ -210,6 +210,7 @@ config:
   on_repository_change: continue
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 102
       name: guest102

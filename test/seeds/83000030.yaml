@@ -166,6 +166,7 @@ config:
   deactivate_proxlb: true
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 301
       name: guest301

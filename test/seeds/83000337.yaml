@@ -467,6 +467,7 @@ config:
       checks:
         - http://:80/
     backup:
+      snapshot: false
       kind: pbs
       vmid: 200
       name: guest200

@@ -350,8 +350,10 @@ config:
     by_vmid: {}
     patch:
       "100":
+        snapshot: false
         name: guest100
       "501":
+        snapshot: false
         name: guest501
   new_kernel: try
   deactivate_rebalance: true

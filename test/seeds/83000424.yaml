@@ -324,6 +324,7 @@ config:
       checks:
         - tcp://:80
     backup:
+      snapshot: false
       kind: pbs
       vmid: 101
       name: guest101

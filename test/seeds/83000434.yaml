@@ -423,6 +423,7 @@ config:
       kind: linux
       host: 192.0.2.6
     backup:
+      snapshot: false
       kind: pbs
       vmid: 500
       name: guest500

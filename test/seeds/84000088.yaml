@@ -191,6 +191,7 @@ config:
   repair_dpkg: always
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 300
       name: guest300

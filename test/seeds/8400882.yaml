@@ -251,6 +251,7 @@ config:
     - libold*
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

@@ -347,6 +347,7 @@ config:
       kind: linux
       host: 192.0.2.6
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

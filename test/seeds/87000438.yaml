@@ -426,10 +426,12 @@ config:
       "880": shutdown
     patch:
       "501":
+        snapshot: false
         reboot: always
         name: guest501
         update: update
       "600":
+        snapshot: false
         name: guest600
         update: update
       "880":
@@ -440,6 +442,7 @@ config:
   repair_dpkg: always
   machines:
     backup:
+      snapshot: false
       reboot: always
       kind: pbs
       vmid: 402

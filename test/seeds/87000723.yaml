@@ -146,6 +146,7 @@ config:
   on_repository_change: continue
   machines:
     files:
+      snapshot: false
       kind: omv
       vmid: 300
       name: guest300

@@ -282,6 +282,7 @@ config:
   vm_memory: used
   machines:
     files:
+      snapshot: false
       kind: omv
       vmid: 300
       name: guest300

@@ -242,10 +242,12 @@ config:
       kind: linux
       host: 192.0.2.6
     backup:
+      snapshot: false
       kind: pbs
       vmid: 302
       name: guest302
     files:
+      snapshot: false
       kind: omv
       vmid: 101
       name: guest101

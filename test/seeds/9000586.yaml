@@ -330,6 +330,7 @@ config:
   repair_dpkg: always
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 200
       name: guest200
@@ -349,6 +350,7 @@ config:
       ssh:
         user: admin
     files:
+      snapshot: false
       kind: omv
       vmid: 400
       name: guest400

@@ -243,6 +243,7 @@ config:
     patch: {}
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 101
       name: guest101

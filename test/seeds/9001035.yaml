@@ -355,9 +355,11 @@ config:
     by_vmid: {}
     patch:
       "201":
+        snapshot: false
         name: guest201
         update: update
       "301":
+        snapshot: false
         name: guest301
         update: update
   new_kernel: try

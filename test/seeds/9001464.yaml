@@ -107,11 +107,13 @@ config:
       "102": shutdown
     patch:
       "100":
+        snapshot: false
         name: guest100
       "101":
         name: guest101
         snapshot: false
       "102":
+        snapshot: false
         name: guest102
   upgrade: security
   moved_packages: go-on

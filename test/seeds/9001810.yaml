@@ -250,6 +250,7 @@ config:
       ssh:
         user: admin
     files:
+      snapshot: false
       kind: omv
       vmid: 301
       name: guest301

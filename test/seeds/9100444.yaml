@@ -328,6 +328,7 @@ config:
       hold_paths:
         - /srv/do-not-patch
     backup:
+      snapshot: false
       kind: pbs
       vmid: 201
       name: guest201

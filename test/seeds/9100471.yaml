@@ -136,6 +136,7 @@ config:
   repair_dpkg: never
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 200
       name: guest200

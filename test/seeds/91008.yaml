@@ -320,6 +320,7 @@ config:
   deactivate_rebalance: true
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 300
       name: guest300

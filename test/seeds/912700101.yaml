@@ -211,6 +211,7 @@ config:
   repair_dpkg: never
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 102
       name: guest102

@@ -222,9 +222,11 @@ config:
     by_vmid: {}
     patch:
       "101":
+        snapshot: false
         name: guest101
         update: update
       "301":
+        snapshot: false
         name: guest301
         update: update
   new_kernel: try

@@ -188,6 +188,7 @@ config:
       kind: linux
       host: 192.0.2.6
     backup:
+      snapshot: false
       kind: pbs
       vmid: 102
       name: guest102

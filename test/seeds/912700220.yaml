@@ -346,6 +346,7 @@ config:
       kind: linux
       host: 192.0.2.6
     backup:
+      snapshot: false
       kind: pbs
       vmid: 202
       name: guest202
@@ -353,6 +354,7 @@ config:
       kind: linux
       host: 10.99.0.250
     files:
+      snapshot: false
       kind: omv
       vmid: 200
       name: guest200

@@ -411,6 +411,7 @@ config:
   clean_up: autoremove
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 400
       name: guest400

@@ -312,8 +312,10 @@ config:
         name: guest100
         snapshot: false
       "101":
+        snapshot: false
         name: guest101
       "300":
+        snapshot: false
         name: guest300
       "301":
         name: guest301

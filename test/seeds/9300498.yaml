@@ -193,6 +193,7 @@ config:
     patch: {}
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

@@ -364,6 +364,7 @@ config:
   clean_up: autoremove
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 101
       name: guest101

@@ -387,6 +387,7 @@ config:
   moved_packages: go-on
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 300
       name: guest300

@@ -165,6 +165,7 @@ config:
   moved_packages: go-on
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

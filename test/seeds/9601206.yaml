@@ -139,6 +139,7 @@ config:
   clean_up: autoremove
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 100
       name: guest100

@@ -267,6 +267,7 @@ config:
   repair_dpkg: never
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 101
       name: guest101

@@ -274,6 +274,7 @@ config:
   upgrade: security
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 101
       name: guest101

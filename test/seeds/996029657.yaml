@@ -730,6 +730,7 @@ config:
   repair_dpkg: always
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 301
       name: guest301

@@ -255,6 +255,7 @@ config:
   clean_up: autoremove
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 402
       name: guest402

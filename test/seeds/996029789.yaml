@@ -311,6 +311,7 @@ config:
       checks:
         - tcp://:80
     backup:
+      snapshot: false
       kind: pbs
       vmid: 202
       name: guest202

@@ -402,6 +402,7 @@ config:
   repair_dpkg: always
   machines:
     backup:
+      snapshot: false
       kind: pbs
       vmid: 400
       name: guest400

@@ -310,6 +310,7 @@ config:
   time_zone: Europe/Berlin
   machines:
     files:
+      snapshot: false
       kind: omv
       vmid: 300
       name: guest300

@@ -54,7 +54,7 @@ const checksDescription =
   'What must answer after an update, such as `http://:3000/api/health`, `tcp://:445` or `dns:///example.org`. The requests come from the node that runs proxroll. A check that fails beforehand only warns.';
 
 const snapshotDescription =
-  'Whether a guest gets a snapshot before its update. Without this key it gets none. With `true`, a guest that its update breaks is rolled back, which discards up to 30 minutes of its data. `keep` leaves that decision to you. Both skip a guest that cannot have a snapshot and has no `backup`. `if-possible` is like `true`, but patches such a guest without protection. `keep_snapshot_days` says how long a snapshot stays.';
+  'Whether a guest gets a snapshot before its update. The default is `if-possible`. With `true`, a guest that its update breaks is rolled back, which discards up to 30 minutes of its data. `keep` leaves that decision to you. Both skip a guest that cannot have a snapshot and has no `backup`. `if-possible` is like `true`, but patches such a guest without protection. `keep_snapshot_days` says how long a snapshot stays.';
 
 /** Entries under `guests.patch` have these settings too. */
 export const machineSettingKeys = {
@@ -128,7 +128,6 @@ const linuxMachineSchema = z
     wave: z.int().min(0).max(99).optional(),
     ...machineSettingKeys,
     checks: checksSchema.default([]).describe(checksDescription),
-    snapshot: snapshotSchema.default(false).describe(snapshotDescription),
   })
   .superRefine((machine, context) => {
     const addIssue = (key: keyof typeof machine, what: string) => addSchemaIssue(context, key, what);
@@ -148,7 +147,7 @@ const linuxMachineSchema = z
     } else {
       if (machine.ssh !== undefined) addIssue('ssh', `can only be used for a guest: write \`user: ${machine.ssh.split('@')[0]}\``);
       if (machine.name !== undefined) addIssue('name', 'can only be used for a guest: remove it');
-      if (machine.snapshot !== false) addIssue('snapshot', 'can only be used for a guest: remove it');
+      if ((machine.snapshot ?? false) !== false) addIssue('snapshot', 'can only be used for a guest: remove it');
       if (typeof machine.backup === 'string') addIssue('backup', 'can only be used for a guest: remove it');
     }
   });

@@ -51,7 +51,7 @@ export const keysSchema = z.strictObject({
   nodes: nodesSchema,
   guests: guestsSchema,
   keep_snapshot_days: integerKey(
-    0,
+    3,
     0,
     30,
     'How long a guest keeps the snapshot from before a verified update, in days, so that `proxroll rollback GUEST` can take the update back. A guest keeps at most two. They go earlier if their pool runs short or they would prevent a migration. `0` deletes the snapshot at once.',

@@ -5,7 +5,7 @@ guests:
   120: { on-boot: true, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } }
 config:
   time_zone: UTC
-  guests: { policy: shutdown, patch: { 120: dns } }
+  guests: { policy: shutdown, patch: { 120: { name: dns, snapshot: false } } }
   schedules:
     nodes: { schedule: sun 05:00, stages: [nodes] }
     containers: { schedule: sun 05:10, targets: ['type:ct'] }

@@ -9,7 +9,7 @@ guests:
 machines: { 192.0.2.6: { name: media, pending: [{ name: shop, from: 1.0-1, to: 1.1-1 }] } }
 config:
   timer: approved-plans
-  guests: { patch: { 120: web, 121: shop } }
+  guests: { patch: { 120: { name: web, snapshot: false }, 121: { name: shop, snapshot: false } } }
   machines: { media: { kind: linux, host: 192.0.2.6 } }
 do:
   - { when: guests/ct 121 (shop)/upgrade done, call: lies, host: ct 121 (shop), command: cat /run/reboot-required.pkgs, says: shop, times: 2 }

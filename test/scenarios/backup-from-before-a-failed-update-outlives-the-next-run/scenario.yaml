@@ -12,9 +12,9 @@ guests:
     storage: thin
     backup: none
     inside: { services: [nginx.service], update-command: { updated-by: update-app, exit-code: 1, breaks: [nginx.service] } }
-config: { guests: { policy: { 120: shutdown }, patch: { 120: { name: media, update: update-app, backup: nas } } } }
+config: { guests: { policy: { 120: shutdown }, patch: { 120: { name: media, update: update-app, backup: nas, snapshot: false } } } }
 do:
   - when: +3d after start
     person: edits-config
-    config: { guests: { policy: { 120: shutdown }, patch: { 120: { name: media, update: update-other, backup: nas } } } }
+    config: { guests: { policy: { 120: shutdown }, patch: { 120: { name: media, update: update-other, backup: nas, snapshot: false } } } }
 expect: { run: finished, guests: { 120: { lock: none } } }

@@ -13,7 +13,7 @@ guests:
       stores: { tank: '' }
       work: [{ task: backup, of: 'tank:host/laptop', after: 8m, for: 70m }]
 config:
-  machines: { backup: { kind: pbs, vmid: 110, name: pbs } }
+  machines: { backup: { kind: pbs, vmid: 110, name: pbs, snapshot: false } }
   windows: [sun 04:00-04:45, sun 14:00-16:30]
   time_zone: UTC
 do:

@@ -11,7 +11,7 @@ guests:
       pending: [{ name: proxmox-backup-server, from: 4.0.20-1, to: 4.1.0-1 }, { name: proxmox-kernel-6.17.4-1-pve-signed, to: 6.17.4-1 }]
       services: [proxmox-backup.service, proxmox-backup-proxy.service]
       stores: { tank: '' }
-config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs } } }
+config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs, snapshot: false } } }
 do:
   - when: machines/vm 101 (pbs)/restart started
     guest: 101

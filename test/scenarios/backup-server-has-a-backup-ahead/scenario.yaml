@@ -14,6 +14,6 @@ guests:
       work: [{ task: backup, of: 'tank:vm/105', after: 5m, for: 10m }]
 storages: { backups: { type: pbs, server: 10.98.0.101 } }
 backup-jobs: [{ storage: backups, after: 5m, vmids: [105] }]
-config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs } } }
+config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs, snapshot: false } } }
 expect:
   run: finished

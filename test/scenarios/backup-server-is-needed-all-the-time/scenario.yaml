@@ -12,6 +12,6 @@ guests:
       services: [proxmox-backup.service, proxmox-backup-proxy.service]
       stores: { tank: '' }
       work: [{ task: garbage_collection, of: tank, for: 48h }]
-config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs } } }
+config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs, snapshot: false } } }
 expect:
   run: finished

@@ -13,7 +13,7 @@ guests:
       stores: { tank: '' }
       work: [{ task: backup, of: 'tank:host/laptop', after: 20m, for: 5m }]
 config:
-  machines: { backup: { kind: pbs, vmid: 110, name: pbs } }
+  machines: { backup: { kind: pbs, vmid: 110, name: pbs, snapshot: false } }
 do:
   - when: +3s after machines/vm 110 (pbs)/restart started
     person: pauses

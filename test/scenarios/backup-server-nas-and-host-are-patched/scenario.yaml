@@ -34,9 +34,9 @@ machines:
     pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }]
     services: [jellyfin.service]
 config:
-  guests: { patch: { 110: dns1 } }
+  guests: { patch: { 110: { name: dns1, snapshot: false } } }
   machines:
-    backup: { kind: pbs, vmid: 101, name: pbs }
+    backup: { kind: pbs, vmid: 101, name: pbs, snapshot: false }
     nas: { kind: omv, host: 192.0.2.5 }
     media: { kind: linux, host: 192.0.2.6, user: admin }
 expect:

@@ -12,6 +12,6 @@ machines:
 guests:
   101: { name: home, on: pve1, config: { agent: '1' }, backup: { age: 72h }, inside: { pending: [{ name: curl, from: 8.14.1-2, to: 8.14.1-2+deb13u1 }] } }
 config:
-  guests: { patch: { 101: { name: home, backup: backups } } }
+  guests: { patch: { 101: { name: home, backup: backups, snapshot: false } } }
   machines: { pbs: { kind: pbs, host: 192.0.2.7 } }
 expect: { run: finished, guests: { 101: { packages-pending: 0, lock: none, backups: 2 } } }

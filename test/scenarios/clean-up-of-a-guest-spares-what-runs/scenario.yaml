@@ -16,6 +16,6 @@ guests:
     on: pve2
     inside: { pending: [{ name: curl, from: 8.14.1-2, to: 8.14.1-2+deb13u1 }], unused: [libold1] }
 config:
-  guests: { patch: { 110: shop, 111: wiki }, clean_up: autoremove }
+  guests: { patch: { 110: { name: shop, snapshot: false }, 111: { name: wiki, snapshot: false } }, clean_up: autoremove }
 expect:
   run: finished

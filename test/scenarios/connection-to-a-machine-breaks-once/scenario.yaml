@@ -7,7 +7,7 @@ guests:
     on: pve3
     inside: { pending: [{ name: curl, from: 8.14.1-2, to: 8.14.1-2+deb13u1 }] }
 config:
-  guests: { patch: { 121: { name: wiki, ssh: root@10.98.0.121 } } }
+  guests: { patch: { 121: { name: wiki, ssh: root@10.98.0.121, snapshot: false } } }
 do:
   - when: guests/vm 121 (wiki)/refresh done
     call: fails

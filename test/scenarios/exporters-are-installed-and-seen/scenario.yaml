@@ -7,7 +7,7 @@ guests:
   110: { kind: lxc, name: dns1, on: pve2, inside: { pending: [{ name: libc6, to: 2.41-13 }] } }
 prometheus: { at: '192.0.2.9:9090', targets: ['192.0.2.5:9100', '10.98.0.110:9100', '10.99.0.11:9100', '192.0.2.5:9256'] }
 config:
-  guests: { patch: { 110: dns1 } }
+  guests: { patch: { 110: { name: dns1, snapshot: false } } }
   machines: { nas: { kind: linux, host: 192.0.2.5 } }
   exporters:
     node: { on: [nas, 110, pve1] }

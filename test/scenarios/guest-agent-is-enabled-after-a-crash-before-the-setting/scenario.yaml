@@ -8,7 +8,7 @@ guests:
     config: { agent: '0,type=isa' }
     inside: { pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }] }
 config:
-  guests: { patch: { 120: { name: web, ssh: root@10.98.0.120 } } }
+  guests: { patch: { 120: { name: web, ssh: root@10.98.0.120, snapshot: false } } }
 do:
   - { when: guests/vm 120 (web)/agent-device started, kill: agent, restart-after: 60s }
 expect:

@@ -10,6 +10,6 @@ guests:
     inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u1 }], answers-after: 100s }
   117: { name: mute, on: pve3, up-for: 20s, config: { agent: '1' } }
 config:
-  guests: { patch: { 116: slow, 117: mute } }
+  guests: { patch: { 116: { name: slow, snapshot: false }, 117: { name: mute, snapshot: false } } }
 expect:
   run: finished

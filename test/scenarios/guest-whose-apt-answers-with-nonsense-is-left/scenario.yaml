@@ -14,7 +14,7 @@ guests:
     inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u1 }] }
 config:
   guests:
-    patch: { 110: dns1, 111: odd }
+    patch: { 110: { name: dns1, snapshot: false }, 111: { name: odd, snapshot: false } }
 do:
   - when: start
     call: lies

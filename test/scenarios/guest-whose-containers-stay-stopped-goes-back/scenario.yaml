@@ -13,6 +13,6 @@ guests:
     on: pve3
     inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u1 }], containers: [gitea] }
 config:
-  guests: { patch: { 120: { name: apps, snapshot: true }, 121: more } }
+  guests: { patch: { 120: { name: apps, snapshot: true }, 121: { name: more, snapshot: false } } }
 expect:
   run: finished

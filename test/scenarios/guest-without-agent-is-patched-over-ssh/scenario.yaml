@@ -4,6 +4,6 @@ due: []
 guests:
   120: { name: web, on: pve2, inside: { pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }], services: [nginx.service] } }
 config:
-  guests: { patch: { 120: { name: web, ssh: root@10.98.0.120 } } }
+  guests: { patch: { 120: { name: web, ssh: root@10.98.0.120, snapshot: false } } }
 expect:
   run: finished

@@ -20,6 +20,6 @@ guests:
     inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u3 }], failing: [nginx] }
 config:
   guests:
-    patch: { 110: a, 111: b, 112: c }
+    patch: { 110: { name: a, snapshot: false }, 111: { name: b, snapshot: false }, 112: { name: c, snapshot: false } }
 expect:
   run: finished

@@ -39,6 +39,6 @@ guests:
     inside: { pending: [{ name: postfix, from: 3.10.4-1, to: 3.10.5-1 }] }
 config:
   guests:
-    patch: { 110: dns1, 111: broken, 112: half, 113: full, 114: last }
+    patch: { 110: { name: dns1, snapshot: false }, 111: { name: broken, snapshot: false }, 112: { name: half, snapshot: false }, 113: { name: full, snapshot: false }, 114: { name: last, snapshot: false } }
 expect:
   run: finished

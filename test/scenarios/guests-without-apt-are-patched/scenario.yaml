@@ -33,6 +33,6 @@ guests:
     config: { agent: '1' }
     inside: { system: fedora, pending: [{ name: nginx, from: 1:1.26.2-1.fc43, to: 1:1.26.3-1.fc43 }] }
 config:
-  guests: { patch: { 110: { name: cloud, ssh: root@10.98.0.110 }, 111: proxy, 112: odd, 113: nas, 114: desk, 115: rolling, 116: behind } }
+  guests: { patch: { 110: { name: cloud, ssh: root@10.98.0.110, snapshot: false }, 111: { name: proxy, snapshot: false }, 112: { name: odd, snapshot: false }, 113: { name: nas, snapshot: false }, 114: { name: desk, snapshot: false }, 115: { name: rolling, snapshot: false }, 116: { name: behind, snapshot: false } } }
 expect:
   run: finished

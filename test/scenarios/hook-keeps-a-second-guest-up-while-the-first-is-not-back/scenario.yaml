@@ -10,7 +10,7 @@ guests:
   201: { kind: lxc, name: k8s1, on: pve2, inside: { pending: [{ name: curl, from: '1', to: '2' }] } }
   202: { kind: lxc, name: k8s2, on: pve3, inside: { pending: [{ name: curl, from: '1', to: '2' }] } }
 config:
-  guests: { patch: { 201: k8s1, 202: k8s2 } }
+  guests: { patch: { 201: { name: k8s1, snapshot: false }, 202: { name: k8s2, snapshot: false } } }
   hooks:
     kubernetes: { for: guests, before: /usr/local/sbin/drain, after: /usr/local/sbin/ready }
 expect:

@@ -16,7 +16,7 @@ guests:
   204: { kind: lxc, name: d, on: pve2, inside: { pending: [{ name: curl, from: '1', to: '2' }] } }
   205: { kind: lxc, name: e, on: pve2, inside: { pending: [{ name: curl, from: '1', to: '2' }] } }
 config:
-  guests: { patch: { 201: a, 202: b, 203: c, 204: d, 205: e } }
+  guests: { patch: { 201: { name: a, snapshot: false }, 202: { name: b, snapshot: false }, 203: { name: c, snapshot: false }, 204: { name: d, snapshot: false }, 205: { name: e, snapshot: false } } }
   hooks:
     forks: { for: guests, only: [201, 202], before: /usr/local/sbin/forks }
     hangs: { for: guests, only: [203], before: /usr/local/sbin/hangs, after: /usr/local/sbin/note, timeout_minutes: 2 }

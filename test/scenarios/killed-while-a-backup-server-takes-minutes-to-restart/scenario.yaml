@@ -12,7 +12,7 @@ guests:
       pending: [{ name: proxmox-kernel-6.17.4-1-pve-signed, to: 6.17.4-1 }]
       services: [proxmox-backup.service, proxmox-backup-proxy.service]
       stores: { tank: '' }
-config: { machines: { backup: { kind: pbs, vmid: 110, name: pbs } } }
+config: { machines: { backup: { kind: pbs, vmid: 110, name: pbs, snapshot: false } } }
 do:
   - { when: +2m after machines/vm 110 (pbs)/restart started, kill: agent, restart-after: 15s }
 expect:

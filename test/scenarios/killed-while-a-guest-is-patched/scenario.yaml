@@ -22,7 +22,7 @@ guests:
     inside: { pending: [{ name: postfix, from: 3.10.4-1, to: 3.10.5-1 }] }
 config:
   guests:
-    patch: { 110: dns1, 120: web, 121: mail2, 130: gone, 101: another }
+    patch: { 110: { name: dns1, snapshot: false }, 120: { name: web, snapshot: false }, 121: { name: mail2, snapshot: false }, 130: { name: gone, snapshot: false }, 101: { name: another, snapshot: false } }
 do:
   - { when: guests/vm 120 (web)/upgrade started, kill: agent, restart-after: 5s }
 expect:

@@ -13,7 +13,7 @@ guests:
     config: { agent: '1' }
     shutdown-time: 2m
     inside: { pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }] }
-config: { limits: { guests_at_once: 1 }, guests: { patch: { 120: { name: shop, snapshot: true }, 121: mail } } }
+config: { limits: { guests_at_once: 1 }, guests: { patch: { 120: { name: shop, snapshot: true }, 121: { name: mail, snapshot: false } } } }
 do:
   - { when: guests/vm 120 (shop)/prove started, node: pve2, link: cut }
   - { when: +21m after guests/vm 120 (shop)/prove started, node: pve2, link: mended }

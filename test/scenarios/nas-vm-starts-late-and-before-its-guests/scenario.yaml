@@ -14,7 +14,7 @@ guests:
       services: [smbd.service]
 config:
   guests: { by_vmid: { 104: shutdown } }
-  machines: { nas: { kind: omv, vmid: 110, name: nas } }
+  machines: { nas: { kind: omv, vmid: 110, name: nas, snapshot: false } }
 do:
   - when: machines/vm 110 (nas)/restart started
     guest: 110

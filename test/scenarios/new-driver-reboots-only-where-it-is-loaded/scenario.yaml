@@ -8,7 +8,7 @@ guests:
   101: { name: gpu, on: pve1, config: { agent: '1' }, inside: { pending: *driver } }
   102: { name: plain, on: pve1, config: { agent: '1' }, inside: { pending: *driver, files: { /proc/modules: '' } } }
   120: { kind: lxc, name: media, on: pve1, inside: { pending: *driver } }
-config: { reboot_by: soft, guests: { patch: { 101: gpu, 102: plain, 120: media } } }
+config: { reboot_by: soft, guests: { patch: { 101: { name: gpu, snapshot: false }, 102: { name: plain, snapshot: false }, 120: { name: media, snapshot: false } } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1 }, pve3: { reboots: 0 } }

@@ -6,7 +6,7 @@ guests:
   121: { kind: lxc, name: wiki, on: pve3, memory: 1GiB, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } }
 config:
   time_zone: UTC
-  guests: { patch: { 'type:ct': true }, policy: { wiki: leave } }
+  guests: { patch: { 'type:ct': { snapshot: false } }, policy: { wiki: leave } }
   schedules:
     nightly: { schedule: daily 03:00, targets: ['type:ct'] }
     monthly: { schedule: first sunday 05:00, stages: [nodes] }

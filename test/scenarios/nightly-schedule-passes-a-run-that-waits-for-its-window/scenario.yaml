@@ -8,7 +8,7 @@ guests:
   120: { kind: lxc, name: dns, on: pve1, memory: 1GiB, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } }
 config:
   time_zone: UTC
-  guests: { patch: { 'type:ct': true } }
+  guests: { patch: { 'type:ct': { snapshot: false } } }
   schedules:
     containers: { schedule: 'mon,tue 03:00', targets: ['type:ct'] }
     monthly: { schedule: 'first sunday 05:00', windows: ['sun 05:00-05:40'], stages: [nodes] }

@@ -28,7 +28,7 @@ machines:
     pending: [{ name: curl, from: 8.14.1-2, to: 8.14.1-2+deb13u1 }]
     unused: [linux-image-6.12.35+deb13-amd64]
 config:
-  guests: { patch: { 110: dns1, 120: web } }
+  guests: { patch: { 110: { name: dns1, snapshot: false }, 120: { name: web, snapshot: false } } }
   machines: { media: { kind: linux, host: 192.0.2.6 } }
 expect:
   run: finished

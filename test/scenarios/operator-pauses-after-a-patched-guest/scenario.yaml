@@ -4,7 +4,7 @@ due: []
 guests:
   120: { name: web, on: pve3, config: { agent: '1' }, inside: { pending: [{ name: libc6, from: 2.41-12, to: 2.41-12+deb13u1 }], services: [nginx.service] } }
   121: { name: wiki, on: pve3, config: { agent: '1' }, inside: { pending: [{ name: libc6, from: 2.41-12, to: 2.41-12+deb13u1 }], services: [nginx.service] } }
-config: { guests: { patch: { 120: web, 121: wiki } } }
+config: { guests: { patch: { 120: { name: web, snapshot: false }, 121: { name: wiki, snapshot: false } } } }
 do:
   - when: guest 120 stops
     person: pauses-after-node

@@ -10,7 +10,7 @@ guests:
       pending: &fix [{ name: python3-dnspython, from: 2.7.0-1, to: 2.7.0-1+deb13u1, origin: 'Debian-Security:13/stable-security' }]
       services: [nginx.service]
   121: { kind: lxc, name: gate, on: pve2, inside: { pending: *fix, services: [fail2ban.service] } }
-config: { guests: { patch: { 120: { name: app }, 121: { name: gate } } } }
+config: { guests: { patch: { 120: { name: app, snapshot: false }, 121: { name: gate, snapshot: false } } } }
 expect:
   run: finished
   guests:

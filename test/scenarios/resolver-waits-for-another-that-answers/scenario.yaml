@@ -11,7 +11,7 @@ guests:
     inside: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }], services: [unbound.service] }
   111: { kind: lxc, name: dns2, on: pve2, status: stopped }
 config:
-  guests: { patch: { 110: dns1 } }
+  guests: { patch: { 110: { name: dns1, snapshot: false } } }
   deadlines: { drain: 5 }
 expect:
   run: finished

@@ -30,9 +30,9 @@ guests:
 config:
   guests:
     patch:
-      104: { name: grafana, checks: ['http://:3000/api/health', 'tcp://:22', 'dns://10.98.0.110/grafana.example.org', 'http://:8080/'] }
-      110: dns1
-      111: dns2
-      112: cache
+      104: { name: grafana, checks: ['http://:3000/api/health', 'tcp://:22', 'dns://10.98.0.110/grafana.example.org', 'http://:8080/'], snapshot: false }
+      110: { name: dns1, snapshot: false }
+      111: { name: dns2, snapshot: false }
+      112: { name: cache, snapshot: false }
 expect:
   run: finished

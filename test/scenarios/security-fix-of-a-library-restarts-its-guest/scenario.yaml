@@ -22,7 +22,7 @@ machines:
     name: media
     pending: [{ name: libssl3t64, from: 3.5.1-1, to: 3.5.1-2, origin: 'Debian-Security:13/stable-security' }]
 config:
-  guests: { patch: { 120: web, 121: { name: db, reboot: never }, 122: ha, 123: tool, 124: plain } }
+  guests: { patch: { 120: { name: web, snapshot: false }, 121: { name: db, reboot: never, snapshot: false }, 122: { name: ha, snapshot: false }, 123: { name: tool, snapshot: false }, 124: { name: plain, snapshot: false } } }
   machines: { media: { kind: linux, host: 192.0.2.6 } }
 expect:
   run: finished

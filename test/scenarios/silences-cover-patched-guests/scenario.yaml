@@ -7,7 +7,7 @@ guests:
   202: { kind: lxc, name: b, on: pve2, inside: { pending: [{ name: curl, from: '1', to: '2' }] } }
   203: { kind: lxc, name: c, on: pve2, inside: { pending: [{ name: curl, from: '1', to: '2' }] } }
 config:
-  guests: { patch: { 201: a, 202: b, 203: c } }
+  guests: { patch: { 201: { name: a, snapshot: false }, 202: { name: b, snapshot: false }, 203: { name: c, snapshot: false } } }
   alertmanager: { server: 'http://192.0.2.9:9093', silences: [{ for: guests, match: { instance: 'lxc/{{vmid}}' } }] }
 do:
   - { when: guests/ct 201 (a)/upgrade started, alertmanager: receives, alert: GuestDown, instance: lxc/201, for: 1m }

@@ -7,7 +7,7 @@ guests:
   121: { kind: lxc, name: archive, on: pve2, tags: [Frozen], inside: *due }
   122: { kind: lxc, name: wiki, on: pve3, inside: *due }
 config:
-  guests: { patch: { type:ct: true, tag:NoPatch: never, tag:frozen: false } }
+  guests: { patch: { type:ct: { snapshot: false }, tag:NoPatch: never, tag:frozen: false } }
 expect:
   run: finished
   guests: { 120: { packages-pending: 1 }, 121: { packages-pending: 1 }, 122: { packages-pending: 0 } }

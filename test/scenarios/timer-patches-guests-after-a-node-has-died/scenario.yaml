@@ -8,7 +8,7 @@ guests:
   121: { kind: lxc, name: shop, on: pve1, inside: { pending: [{ name: nano, from: '1', to: '2' }] } }
 config:
   nodes: { pve4: { receive_guests: false } }
-  guests: { policy: { 120: shutdown }, patch: { 120: wiki, 121: shop } }
+  guests: { policy: { 120: shutdown }, patch: { 120: { name: wiki, snapshot: false }, 121: { name: shop, snapshot: false } } }
 do:
   - { when: start, node: pve4, does: never-returns }
   - { when: apt upgrade begins on pve2, node: pve4, does: power-cycles }

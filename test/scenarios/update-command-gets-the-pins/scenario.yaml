@@ -13,6 +13,6 @@ guests:
       update-command: { upgrades: all }
 rejections: [{ package: docker-ce, version: '*29.0*' }]
 config:
-  guests: { patch: { 120: { name: apps, update: update } } }
+  guests: { patch: { 120: { name: apps, update: update, snapshot: false } } }
 expect:
   run: finished

@@ -25,7 +25,7 @@ machines:
     update-command: { upgrades: all }
 rejections: [{ package: docker-ce, version: '5:29.*' }, { package: nginx, version: '*1.26.3*' }]
 config:
-  guests: { patch: { 120: { name: apps, snapshot: true, update: update }, 121: { name: proxy, update: update } } }
+  guests: { patch: { 120: { name: apps, snapshot: true, update: update }, 121: { name: proxy, update: update, snapshot: false } } }
   machines: { media: { kind: linux, host: 192.0.2.6, update: update } }
 expect:
   run: finished

@@ -8,6 +8,6 @@ guests:
 machines:
   192.0.2.6: { name: media }
 config:
-  guests: { patch: { 110: { name: wiki, snapshot: true, update: update }, 120: { name: proxy, update: caddy upgrade }, 130: mail } }
+  guests: { patch: { 110: { name: wiki, snapshot: true, update: update }, 120: { name: proxy, update: caddy upgrade, snapshot: false }, 130: { name: mail, snapshot: false } } }
   machines: { media: { kind: linux, host: 192.0.2.6, update: 'cd /opt/media; docker compose pull; docker compose up -d --wait' } }
 expect: { run: finished, guests: { 110: { running: true, interruptions: 0 }, 120: { running: true, interruptions: 0 } } }

@@ -9,5 +9,5 @@ guests:
   124: { kind: lxc, name: e, on: pve2, inside: *web }
   125: { kind: lxc, name: f, on: pve2, inside: *web }
   126: { kind: lxc, name: g, on: pve3, inside: *web }
-config: { guests: { patch: { 120: a, 121: b, 122: c, 123: d, 124: e, 125: f, 126: g } } }
+config: { guests: { patch: { 120: { name: a, snapshot: false }, 121: { name: b, snapshot: false }, 122: { name: c, snapshot: false }, 123: { name: d, snapshot: false }, 124: { name: e, snapshot: false }, 125: { name: f, snapshot: false }, 126: { name: g, snapshot: false } } } }
 expect: { run: finished, guests: { 126: { interruptions: 0 } } }

@@ -9,7 +9,7 @@ guests:
     inside:
       pending: [{ name: curl, from: 8.14.1-2, to: 8.14.1-3 }]
 config:
-  guests: { patch: { 120: { name: apps } } }
+  guests: { patch: { 120: { name: apps, snapshot: false } } }
 do:
   - { when: +2s after guests/ct 120 (apps)/upgrade started, person: rejects, package: curl, version: 8.14.1-3 }
 expect:

@@ -12,7 +12,7 @@ guests:
     on: pve3
     inside: { pending: [{ name: curl, from: 8.14.1-2, to: 8.14.1-2+deb13u1 }] }
 config:
-  guests: { patch: { 120: { name: web, ssh: root@10.98.0.120 }, 121: { name: wiki, ssh: root@10.98.0.121 } } }
+  guests: { patch: { 120: { name: web, ssh: root@10.98.0.120, snapshot: false }, 121: { name: wiki, ssh: root@10.98.0.121, snapshot: false } } }
 expect:
   run: finished
   guests: { 120: { running: true, interruptions: 1, agent: '1,type=isa' }, 121: { interruptions: 0, agent: none } }

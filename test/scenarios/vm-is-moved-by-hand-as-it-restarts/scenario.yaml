@@ -8,7 +8,7 @@ guests:
     config: { agent: '1' }
     shutdown-time: 2m
     inside: { pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }] }
-config: { guests: { patch: { 120: shop } } }
+config: { guests: { patch: { 120: { name: shop, snapshot: false } } } }
 do:
   - { when: +30s after guests/vm 120 (shop)/restart started, guest: 120, is-moved-to: pve3 }
 expect:
