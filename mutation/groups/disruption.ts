@@ -61,7 +61,7 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/os-patching/rollback/own-entry.ts',
     'src/stages/os-patching/saved-state/plan-save.ts',
     'src/stages/os-patching/copies/make-copy.ts',
-    'src/stages/os-patching/saved-state/database-activity.ts',
+    'src/stages/os-patching/rollback/unsaved-data.ts',
     'src/stages/os-patching/copies/expire-copies.ts',
     'src/inventory/expire-copies.ts',
     'src/stages/pve/steps/reboot/suspend-autostart.ts',

@@ -376,8 +376,8 @@ function listProtectionFacts({ machines = [] }: Plan): readonly NoticeLine[] {
       (turn) => findPlannedDataServer(turn) !== undefined,
     ),
     ...describe(
-      'no rollback after database writes',
-      'will get no automatic rollback if that would lose new data in a database',
+      'cannot be saved, so no automatic rollback',
+      'will not be rolled back automatically if the update fails, because the latest data cannot be saved first',
       (turn) => findReasonForNoSave(turn) !== undefined,
     ),
     ...describe('snapshot not kept afterwards', 'will keep no snapshot afterwards', (turn) => findSnapshotKeeping(turn)?.days === 0),

@@ -5,6 +5,8 @@ import type { GuestSpec } from '../../sim/world/spec.ts';
 import { gib } from '../../src/model/text/format.ts';
 import { buildContainer, NightlySite, securityFix } from '../engine/records/nightly-site.ts';
 
+/** With volumes on both ZFS and LVM-thin, only a backup can save a guest. */
+const mixed = { config: { mp0: 'thin:vm-110-disk-1,mp=/srv,backup=1,size=1G' } };
 const bindMount = { config: { mp0: '/rpool/films,mp=/films' } };
 
 /** `local` has 150 of 200 GiB free, and must keep 30. A guest on ZFS holds a quarter of its disk's size. */
@@ -39,10 +41,10 @@ async function createSite(config: string, specs: Record<string, Partial<GuestSpe
 const unwrap = (text: string): string => text.replaceAll(/\s+/g, ' ');
 const withLocal = 'guests.patch: { all: { snapshot: if-possible, backup: local } }';
 
-test('the suggestion lets a rollback on ZFS save to local', async () => {
-  const { site, program, print, listBackups, hasUpdate } = await createSite('');
+test('the suggestion lets a rollback save to local', async () => {
+  const { site, program, print, listBackups, hasUpdate } = await createSite('', { scans: mixed });
   program.config += await print('config', 'suggest');
-  assert.doesNotMatch(await print('check'), /cannot be saved/);
+  assert.doesNotMatch(await print('plan'), /cannot be saved/);
   site.breakAtNextUpgrade(110);
   await site.passNights();
   assert.deepEqual([hasUpdate(), listBackups()], [false, ['110 on local']]);
@@ -69,51 +71,43 @@ test('the suggestion leaves out a local that is short already', async () => {
   assert.match(await print('config', 'suggest'), /type:ct: \{ snapshot: if-possible \}/);
 });
 
-for (const entry of ["'type:ct'", 'all'])
-  test(`check names the guests that the entry ${entry} leaves unsaved, with a line that helps`, async () => {
-    const guests = {
-      scans: {},
-      wiki: {},
-      thin: { storage: 'thin' },
-      films: bindMount,
-    };
-    const { program, print } = await createSite(`guests:\n  patch:\n    ${entry}: { snapshot: if-possible }`, guests);
-    const output = await print('check');
-    assert.match(unwrap(output), /2 guests cannot be saved before a rollback.*ct 110 \(scans\) and ct 111 \(wiki\): storage zfs/);
-    program.config += `${/guests\.patch\.\S+\.backup: local$/m.exec(output)?.[0] ?? assert.fail(output)}\n`;
-    const { exit, out } = await program.calls(['check']);
-    assert.deepEqual([exit, /cannot be saved/.test(out)], [0, false]);
-  });
+const outsideBackups = { config: { mp0: 'thin:vm-110-disk-1,mp=/srv,size=1G' } };
 
-test('check names the entry to edit if no line can be appended to it', async () => {
-  const { print } = await createSite('guests.patch: { scans: { snapshot: true } }');
-  assert.match(unwrap(await print('check')), /ct 110 \(scans\) cannot be saved.*set backup: local in guests.patch.scans/);
-});
-
-for (const [title, spec, expected] of [
-  ['is too large for local', { diskBytes: 500 * gib }, /root file system of pve1.*may take 125 GiB.*give pve1 a storage with room/],
-  ['is too slow to save', { diskBytes: 476 * gib }, /more than 10 min.*set snapshot: keep/],
-  ['has a volume outside backups', { config: { mp0: 'zfs:subvol-110-disk-1,mp=/srv,size=4000G' } }, /would lack mp0.*turn on Backup/],
+for (const [title, config, spec, expected] of [
+  ['has no backup setting', 'guests.patch: { scans: { snapshot: true } }', mixed, /has no backup setting/],
+  ['is too large for local', withLocal, { ...mixed, diskBytes: 500 * gib }, /root file system of pve1.*may take 12\d GiB/],
+  ['is too slow to save', withLocal, { ...mixed, diskBytes: 472 * gib }, /more than 10 min/],
+  ['has a volume outside backups', withLocal, outsideBackups, /would lack mp0/],
 ] as const)
-  test(`check says why a guest cannot be saved that ${title}`, async () => {
-    const output = unwrap(await (await createSite(withLocal, { scans: spec })).print('check'));
-    assert.match(output, /ct 110 \(scans\) cannot be saved before a rollback/);
-    assert.match(output, expected);
+  test(`a guest that ${title} is left to its owner, as its plan has said`, async () => {
+    const { site, world, print, hasUpdate } = await createSite(config, { scans: spec });
+    const plan = unwrap(await print('plan'));
+    assert.match(plan, /rollback by hand, because it cannot be saved first/);
+    assert.match(plan, expected);
+    site.breakAtNextUpgrade(110);
+    await site.passNights();
+    assert.deepEqual([hasUpdate(), world.guest(110).up, world.guest(110).rolledBackTo], [true, true, undefined]);
+    assert.match(unwrap(JSON.stringify(site.messages.at(-1))), expected);
   });
 
-test('check is silent about guests that are never rolled back', async () => {
-  assert.doesNotMatch(await (await createSite('guests.patch: { all: { snapshot: false } }')).print('check'), /cannot be saved/);
+test('a request is refused until its backup lacks nothing, or with --no-save', async () => {
+  const { site, program, hasUpdate } = await createSite(withLocal, { scans: outsideBackups });
+  site.breakAtNextUpgrade(110);
+  await site.passNights();
+  const { exit, out, err } = await program.calls(['rollback', 'scans', '--yes']);
+  assert.deepEqual([exit, hasUpdate()], [3, true]);
+  assert.match(unwrap(out + err), /cannot be saved, so it was not rolled back.*would lack mp0.*include that in its backups.*--no-save/i);
 });
 
 test('a save does not take the room that local has lost since the plan', async () => {
-  const { site, program, fillLocal, listBackups, hasUpdate } = await createSite(withLocal);
+  const { site, program, fillLocal, listBackups, hasUpdate } = await createSite(withLocal, { scans: mixed });
   program.onRunEvent = (event) => void (event.type === 'step.done' && event.step.endsWith('/snapshot') && fillLocal(119 * gib));
   site.breakAtNextUpgrade(110);
   await site.passNights();
-  assert.deepEqual([hasUpdate(), listBackups()], [false, []]);
+  assert.deepEqual([hasUpdate(), listBackups()], [true, []]);
   assert.match(
     program.log,
-    /not saved, because storage local is on the root file system of pve1, which has 31 GiB free and must keep 30 GiB/,
+    /cannot be saved, because storage local is on the root file system of pve1, which has 31 GiB free and must keep 30 GiB/,
   );
 });
 

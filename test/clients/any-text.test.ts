@@ -161,7 +161,6 @@ const calls: Readonly<Record<string, Arguments>> = {
   zfsDataSizeQuery: () => ['one'],
   exclusionFilesQuery: () => [['/']],
   isSearchComplete: (text) => [{ exitCode: 1, stderr: text }],
-  writtenDatabaseFilesQuery: () => [['/'], 5],
   vmConnectionKeysQuery: () => ['pve1', 120],
   mountOptionsQuery: () => ['pve1', 120],
   snapshotSupportQuery: () => ['pve1', guest],

@@ -100,7 +100,6 @@ import {
 } from '../../src/stages/os-patching/clients/zfs.ts';
 import { deviceRolesQuery } from '../../src/stages/pve/clients/boot/kernel-devices.ts';
 import { earlierKernelErrorsQuery, earlierKernelWarningsQuery } from '../../src/stages/pve/clients/boot/kernel-log.ts';
-import { writtenDatabaseFilesQuery } from '../../src/stages/os-patching/clients/database-files.ts';
 import { mountFromFstabCommand } from '../../src/clients/linux/share-mounts.ts';
 
 type Built = Argv | ShellCommand | { readonly command: ShellCommand } | Promise<unknown>;
@@ -140,7 +139,6 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   zfsUsedReservationQuery: [zfsUsedReservationQuery],
   zfsDataSizeQuery: [zfsDataSizeQuery],
   exclusionFilesQuery: [(word) => restore.exclusionFilesQuery([word])],
-  writtenDatabaseFilesQuery: [(word) => writtenDatabaseFilesQuery([word], 5)],
   zfsAvailableQuery: [zfsAvailableQuery],
   zfsHoldsQuery: [zfsHoldsQuery],
   zfsPoolHealthQuery: [zfsPoolHealthQuery],

@@ -6,21 +6,19 @@ import { SimulatedProgram } from '../cli/simulated-program.ts';
 
 interface Trial {
   readonly guest?: string;
-  readonly inside?: string;
   readonly services?: string;
   readonly patch?: string;
   readonly fault?: string;
 }
 
-const sqlite = 'database-files: [{ path: /srv/shop.db }]';
-const onZfs = 'kind: lxc, storage: tank';
+/** With volumes on both ZFS and LVM-thin, only a backup can save a guest. */
+const onBoth = "kind: lxc, storage: tank, config: { mp0: 'thin:vm-120-disk-1,mp=/srv,backup=1,size=1G' }";
 const onThin = 'kind: lxc, storage: thin';
 const withBackup = 'all: { snapshot: if-possible, backup: usb }';
 const withoutBackup = 'all: { snapshot: if-possible }';
 const step = (name: string): string => `guests/ct 120 (shop)/${name}`;
-const unreadable = `{ when: ${step('snapshot')} done, call: lies, times: 9, command: cat /proc/mounts, says: "" }`;
 
-async function run({ guest = onZfs, inside = sqlite, services = '', patch = withBackup, fault = '' }: Trial): Promise<string> {
+async function run({ guest = onBoth, services = '', patch = withBackup, fault = '' }: Trial): Promise<string> {
   const { log } = await runInlineScenario(`
 intent: A rollback must save what it discards
 world: empty
@@ -30,7 +28,7 @@ storages: { tank: { type: zfspool, content: 'images,rootdir' }, thin: { type: lv
 guests:
   120:
     { name: shop, on: pve1, tags: [web], ${guest},
-      inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-4 }], failing: [nginx], services: [${services}], ${inside} } }
+      inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-4 }], failing: [nginx], services: [${services}] } }
 config: { guests: { patch: { ${patch} } } }
 do: [${fault}]
 expect: { run: finished, guests: { 120: { running: true } } }
@@ -55,24 +53,14 @@ const rolledBack: readonly (readonly [string, Trial, RegExp])[] = [
     /takes up to 290 GiB of space on shared \(\d+ GiB were free\), and a full storage stops its guests.*qm clone 120 NEW_VMID \S+ \S+ --full 1/,
   ],
   [
-    'a database on ZFS is backed up',
+    'a guest on two kinds of storage is backed up',
     {},
-    /GiB of space on tank .*pct restore NEW_VMID usb:backup\/\S+ --storage tank; pct set .*; pct mount NEW_VMID; findmnt .*nosymfollow;/,
+    /GiB of space on .*pct restore NEW_VMID usb:backup\/\S+ --storage tank.*; pct set .*; pct mount NEW_VMID; findmnt .*nosymfollow;/,
   ],
-  ['an idle database is backed up', { inside: 'database-files: [{ path: /srv/shop.db, age: 2h }]' }, /pct restore NEW_VMID/],
-  ['an idle database needs no backup', { inside: 'database-files: [{ path: /srv/a.db, age: 2h }]', patch: withoutBackup }, /not saved/],
-  ['a guest without a database is backed up too', { inside: '' }, /pct restore NEW_VMID/],
-  ['an unreadable guest had no database', { inside: '', patch: withoutBackup, fault: unreadable }, /not saved/],
-  ['its own entry waives the save', { patch: 'shop: { snapshot: true }' }, /not saved, because .* has no backup setting/],
   [
     'its own entry covers a server',
     { services: 'mariadb.service', patch: 'shop: { snapshot: true, backup: usb }' },
     /pct restore NEW_VMID/,
-  ],
-  [
-    'its own entry waives a backup that fails',
-    { patch: 'shop: { snapshot: true, backup: usb }', fault: `{ when: ${step('snapshot')} done, guest: 120, next-backup: fails }` },
-    /not saved, because its backup failed/,
   ],
   [
     'proxroll is killed during the backup',
@@ -94,11 +82,14 @@ const leftToOwner: readonly (readonly [string, Trial, RegExp])[] = [
   ['a database server in a group', { guest: onThin, services: 'mariadb.service' }, /runs a database, so its rollback is left to you/],
   ['a broker with a tag', { services: 'rabbitmq-server.service', patch: '"tag:web": { snapshot: true }' }, /runs a message broker/],
   ['a server with a suggested line', { services: 'mariadb.service', patch: 'shop: { snapshot: if-possible }' }, /runs a database/],
-  ['unsaved writes with a suggested line', { patch: '120: { name: shop, snapshot: if-possible }' }, /that cannot be saved/],
-  ['no backup storage', { patch: withoutBackup }, /it has written to \/srv\/shop.db, and that cannot be saved/],
-  ['an unreadable guest had a database', { patch: withoutBackup, fault: unreadable }, /it may have written to a database file/],
+  ['no backup storage', { patch: withoutBackup }, /left to you, because it cannot be saved: .* has no backup setting/],
+  ['no backup storage, with its own entry', { patch: 'shop: { snapshot: true }' }, /left to you, because it cannot be saved/],
+  [
+    'the backup fails, with its own entry',
+    { ...backup('fails'), patch: 'shop: { snapshot: true, backup: usb }' },
+    /its backup failed.*--no-save/,
+  ],
   ['the backup hangs', backup('hangs'), /its backup did not finish within 10/],
-  ['the backup of a guest without a database is too slow', { ...backup('hangs'), inside: '' }, /its backup did not finish within 10/],
   ['the backup is killed', backup('is-killed'), /its backup failed/],
   ['the backup vanishes', backup('vanishes'), /storage usb lists no new backup/],
   [
@@ -115,7 +106,7 @@ for (const [title, trial, expected] of leftToOwner)
     assert.match(log, expected);
   });
 
-for (const guest of [onThin, onZfs])
+for (const guest of [onThin, onBoth])
   test(`a power cut during the save leaves the guest running (${guest})`, async () => {
     const fault = `{ when: +4s after ${step('save-state')} started, node: pve1, does: power-cycles }`;
     assert.match(await run({ guest: `${guest}, on-boot: true`, fault }), /was not rolled back automatically/);
@@ -123,19 +114,26 @@ for (const guest of [onThin, onZfs])
 
 test('the suggestion, the plan and the rehearsal know which rollbacks are limited', async () => {
   const pending = [{ name: 'nano', from: '8.4-1', to: '8.4-2' }];
-  const buildGuest = (name: string) =>
-    ({ kind: 'lxc', name, on: 'pve1', storage: 'tank', inside: { pending, services: [`${name}.service`] } }) as const;
+  const buildGuest = (vmid: number, name: string) =>
+    ({
+      kind: 'lxc',
+      name,
+      on: 'pve1',
+      storage: 'tank',
+      config: { mp0: `thin:vm-${vmid}-disk-1,mp=/srv,size=1G` },
+      inside: { pending, services: [`${name}.service`] },
+    }) as const;
   const program = await SimulatedProgram.make({
     world: {
       nodes: { pve1: {} },
-      storages: { tank: { type: 'zfspool', content: 'images,rootdir' } },
-      guests: { 110: buildGuest('rabbitmq'), 111: buildGuest('shop') },
+      storages: { tank: { type: 'zfspool', content: 'images,rootdir' }, thin: { type: 'lvmthin', content: 'images,rootdir' } },
+      guests: { 110: buildGuest(110, 'rabbitmq'), 111: buildGuest(111, 'shop') },
     },
     ownNode: 'pve1',
     config: 'guests.patch: { type:ct: { snapshot: if-possible } }\n',
   });
   const plan = (await program.calls(['plan'])).out.replaceAll(/\s+/g, ' ');
-  assert.match(plan, /rollback by hand, because it runs a message broker .* automatic rollback, unless it writes to a database file/);
+  assert.match(plan, /rollback by hand, because it runs a message broker .* rollback by hand, because it cannot be saved first/);
   const { exit, out, err } = await program.calls(['rehearse']);
   assert.equal(exit, 0, out + err);
   program.config = '';

@@ -9,14 +9,11 @@ import { listPhysicalInterfaces } from '../packages/release-upgrade.ts';
 import { nvmeFolder, printNvmeControllers, printRedundancyPaths } from '../storage/redundant-storage.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { formatDebFileName } from '../../packages/archive-cache.ts';
-import { sqliteHeaderScript } from '../../../src/stages/os-patching/clients/database-files.ts';
-import { printWrittenDatabaseFiles } from '../../guests/database-files.ts';
 
 const dayMs = 86_400_000;
 
 export function simulateFind(process: SimProcess): number {
   const folder = process.argv[1] ?? '';
-  if (process.argv.includes(sqliteHeaderScript)) return printWrittenDatabaseFiles(process);
   if (process.argv.includes('.pxarexclude')) {
     process.out(...[...process.node.files.keys()].filter((path) => path.endsWith('/.pxarexclude')));
     return 0;

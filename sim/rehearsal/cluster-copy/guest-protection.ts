@@ -3,12 +3,7 @@ import { findNewest } from '../../../src/gates/backups/backup-before-update.ts';
 import { formatGuestTitle } from '../../../src/model/guests/guest.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import type { InspectedSystem } from '../../../src/model/plan/planning-record.ts';
-import {
-  findPlannedBackup,
-  findPlannedDataServer,
-  findReasonForNoSave,
-  findReasonForNoSnapshot,
-} from '../../../src/model/plan/protection.ts';
+import { findPlannedBackup, findPlannedDataServer, findReasonForNoSnapshot } from '../../../src/model/plan/protection.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
 import { isProxrollSnapshot } from '../../../src/stages/os-patching/clients/guest-snapshots.ts';
 import { findOwningRun, omitSavedStates } from '../../../src/stages/os-patching/clients/vzdump.ts';
@@ -120,8 +115,6 @@ export function listAssumptionsAboutBackups({ cluster, plan: { machines = [] }, 
   const backedUp = machines.filter((turn) => findPlannedBackup(turn) !== undefined);
   const hasSnapshots = valueOrDefault(cluster.guests, []).some((guest) => listLastingSnapshots(guest, cluster).some(isProxrollSnapshot));
   const history = hasSnapshots ? ['the history of the snapshots from earlier runs, so the rehearsal deletes none of them'] : [];
-  if (machines.some((turn) => findReasonForNoSave(turn) !== undefined))
-    history.push('whether guests write to database files, which can prevent their rollback; none is assumed to');
   if (backedUp.length === 0) return history;
   return [
     ...history,

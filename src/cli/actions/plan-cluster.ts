@@ -11,7 +11,6 @@ import { findUnfinishedRun } from '../../engine/stored-runs/stored-runs.ts';
 import { withoutMaintenanceWindows, withRebootsOfNamedNodes, type Runtime } from '../../engine/context/runtime.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
-import { checkRollbackSaves } from './check-saves.ts';
 import { listBackupWarnings } from '../../stages/os-patching/backup/plan-warnings.ts';
 import { buildClusterHoldFinding } from '../../stages/pve/preflight-checks/cluster/holds.ts';
 import { assessRebootReadiness, type RebootReadiness } from '../../stages/pve/preflight-checks/reboot-readiness.ts';
@@ -87,7 +86,6 @@ export async function checkNodesAndRestarts(runtime: Runtime): Promise<PlanResul
     findings: [
       ...addRestartWarnings(checked.findings, risks),
       ...(await checkStartOrder(checked.cluster, runtime)),
-      ...(await checkRollbackSaves(checked.cluster, runtime)),
       ...(await listHookProgramWarnings(runtime, checked.cluster.ownNode)),
     ],
   };

@@ -1,7 +1,11 @@
-/** Decides how a rollback saves what it discards, and whether it may go on without that. */
+/**
+ * The gate of every rollback and restore of a guest: it opens once everything that will be reset is saved. It is asked about the planned
+ * save before the guest is stopped, and about the finished one right before the reset. Only a person's `--no-save` waives it.
+ */
 import type { Config } from '../../config/schema.ts';
-import type { RollbackSave } from '../../model/plan/rollback-save.ts';
+import type { AssessedSave } from '../../model/plan/rollback-save.ts';
 import { formatDuration, formatShortList, mib } from '../../model/text/format.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 /** The guest is stopped while it is saved, and nobody has agreed to a longer outage. */
 export const maxAutomaticSaveMs = 10 * 60_000;
@@ -18,12 +22,6 @@ export function estimateBackupS(dataBytes: number): number {
   return Math.ceil(dataBytes / backupBytesPerS);
 }
 
-/** Returns why the save must not begin, if it would only keep the guest stopped until its limit. */
-export function findSaveOverrun(save: RollbackSave, limitMs: number): string | undefined {
-  if (save.kind !== 'backup' || (save.usuallyS ?? 0) * 1000 <= limitMs) return undefined;
-  return `its backup would take more than ${formatDuration(limitMs)}`;
-}
-
 /** The folder types hold qcow2 files. Source: `volume_rollback_is_possible` of each plugin in pve-storage. */
 const pluginsWithBranches: readonly string[] = ['lvmthin', 'rbd', 'btrfs', 'dir', 'nfs', 'cifs', 'glusterfs'];
 
@@ -31,34 +29,56 @@ export function canRollBackPastSnapshot(plugin: string, hasVolumeChains: boolean
   return pluginsWithBranches.includes(plugin) && !hasVolumeChains;
 }
 
-export type DatabaseActivity =
-  /** The guest has written to a database since its snapshot, or cannot say. */
-  | { readonly kind: 'written'; readonly evidence: string }
-  /** It has not. It is still saved if it can be, because it may have written other files. */
-  | { readonly kind: 'idle' };
+export type SaveProgress =
+  /** The save has not begun. `limitMs` is the time for which it may keep the guest stopped. */
+  | { readonly state: 'planned'; readonly save: AssessedSave; readonly limitMs: number }
+  /** Only a save that release 0.10.0 or an older one has made can have left something out. */
+  | { readonly state: 'made'; readonly leftOut: readonly string[]; readonly hasGuestRunSince: boolean }
+  | { readonly state: 'missing' };
 
-export type SaveDecision =
-  | { readonly allowed: true; readonly save: RollbackSave; readonly isRequired: boolean }
-  | { readonly allowed: false; readonly why: string };
-
-/**
- * A save that begins must succeed: `proxroll check` cannot foresee a slow or failing storage, so the owner relies on it.
- *
- * @param databases - Is `waived` if the guest's own entry asks for the rollback. It is still saved if it can be.
- */
-export function decideAutomaticSave(possible: RollbackSave, databases: DatabaseActivity | 'waived'): SaveDecision {
-  const overrun = findSaveOverrun(possible, maxAutomaticSaveMs);
-  const save: RollbackSave = overrun === undefined ? possible : { kind: 'none', why: overrun };
-  if (databases === 'waived') return { allowed: true, save, isRequired: false };
-  if (databases.kind === 'idle') return { allowed: true, save, isRequired: save.kind !== 'none' };
-  const gap = findSaveGap(save);
-  return gap === undefined
-    ? { allowed: true, save, isRequired: true }
-    : { allowed: false, why: `${databases.evidence}, and that cannot be saved because ${gap}` };
+/** What keeps the gate closed. */
+export interface SaveGap {
+  /** A clause that can follow "because". */
+  readonly why: string;
+  /** What the owner must do before they ask for the rollback. It is missing if asking is enough. */
+  readonly remedy?: RichText;
 }
 
-/** Says why some of what a rollback discards would be lost for good. */
-export function findSaveGap(save: RollbackSave): string | undefined {
-  if (save.kind === 'none') return save.why;
-  return save.kind === 'backup' && save.leftOut.length > 0 ? `its backup would lack ${formatShortList(save.leftOut)}` : undefined;
+/** Returns `undefined` if the rollback may go on. */
+export function findSaveGap(progress: SaveProgress, { isWaived }: { readonly isWaived: boolean }): SaveGap | undefined {
+  if (isWaived) return undefined;
+  switch (progress.state) {
+    case 'planned':
+      return findPlannedGap(progress.save, progress.limitMs);
+    case 'made':
+      if (progress.hasGuestRunSince) return { why: 'it has been started again, and what it has written since is not saved' };
+      return findOmissions('lacks', progress.leftOut);
+    case 'missing':
+      return { why: 'nothing has saved its present state' };
+  }
+}
+
+function findPlannedGap(save: AssessedSave, limitMs: number): SaveGap | undefined {
+  if (save.kind === 'none') return { why: save.why, remedy: save.remedy ?? 'fix the cause' };
+  if (save.kind !== 'backup') return undefined;
+  return findOmissions('would lack', save.leftOut) ?? findOverrun(save.usuallyS ?? 0, limitMs);
+}
+
+function findOmissions(verb: string, leftOut: readonly string[]): SaveGap | undefined {
+  if (leftOut.length === 0) return undefined;
+  return {
+    why: `its backup ${verb} ${formatShortList(leftOut)}`,
+    remedy: `include ${leftOut.length === 1 ? 'that' : 'those'} in its backups`,
+  };
+}
+
+/** A save that cannot end would only keep the guest stopped until its limit. */
+function findOverrun(usuallyS: number, limitMs: number): SaveGap | undefined {
+  if (usuallyS * 1000 <= limitMs) return undefined;
+  // The estimate is optimistic, so the advised limit is twice as long, in whole hours.
+  const minutes = Math.ceil((2 * usuallyS) / 3600) * 60;
+  return {
+    why: `its backup would take more than ${formatDuration(limitMs)}, and keep it down for at least ${formatDuration(usuallyS * 1000)}`,
+    remedy: `to allow that, set deadlines.drain to at least ${minutes}`,
+  };
 }

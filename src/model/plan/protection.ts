@@ -65,11 +65,8 @@ function describeRollback(turn: Turn): readonly string[] {
   if (!takesSnapshot(turn)) return [findPlannedBackup(turn) === undefined ? 'no rollback' : 'restore by hand'];
   const [server, unsaved] = [findPlannedDataServer(turn), findReasonForNoSave(turn)];
   if (server !== undefined) return [`rollback by hand, because it runs a ${server}`];
-  const exceptions = [
-    ...(isRollbackUncertain(turn) ? ['another tool takes a ZFS snapshot meanwhile'] : []),
-    ...(unsaved === undefined ? [] : [`it writes to a database file (${unsaved})`]),
-  ];
-  if (exceptions.length > 0) return [`automatic rollback, unless ${exceptions.join(' or ')}`];
+  if (unsaved !== undefined) return [`rollback by hand, because it cannot be saved first (${unsaved})`];
+  if (isRollbackUncertain(turn)) return ['automatic rollback, unless another tool takes a ZFS snapshot meanwhile'];
   return turn.steps.flatMap(({ rollbackMode }) =>
     rollbackMode === undefined ? [] : [rollbackMode === 'automatic' ? 'automatic rollback' : 'rollback by hand'],
   );

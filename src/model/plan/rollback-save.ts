@@ -1,12 +1,13 @@
 /** How a guest's present state is saved before a rollback discards it. */
-import { formatDuration, formatList, formatShortList } from '../text/format.ts';
+import { formatDuration, formatList } from '../text/format.ts';
+import type { RichText } from '../text/rich-text.ts';
 
 export type RollbackSave =
   | { readonly kind: 'snapshot' }
   | {
       readonly kind: 'backup';
       readonly storage: string;
-      /** What the rollback resets and the backup lacks, such as `mp0 (no backup=1)`. */
+      /** What the rollback resets and the backup lacks, such as `mp0 (no backup=1)`. Any such entry prevents the rollback. */
       readonly leftOut: readonly string[];
       /** The least time that it takes. It is missing if the amount of the guest's data is unknown. */
       readonly usuallyS?: number;
@@ -15,7 +16,14 @@ export type RollbackSave =
     }
   | { readonly kind: 'none'; readonly why: string; readonly isDeclined?: true };
 
+/** One of the kind `none` may say what would make a save possible. That is not stored. */
+export type AssessedSave = RollbackSave & { readonly remedy?: RichText };
+
 export const declinedSave: RollbackSave = { kind: 'none', why: 'you have chosen --no-save', isDeclined: true };
+
+export function toMissingSave({ why, remedy }: { readonly why: string; readonly remedy?: RichText | undefined }): AssessedSave {
+  return { kind: 'none', why, ...(remedy === undefined ? {} : { remedy }) };
+}
 
 export function isCompleteSave(save: RollbackSave): boolean {
   return save.kind === 'snapshot' || (save.kind === 'backup' && save.leftOut.length === 0);
@@ -23,9 +31,8 @@ export function isCompleteSave(save: RollbackSave): boolean {
 
 export function describeRollbackSave(save: RollbackSave): string {
   if (save.kind === 'none') return `its present state ${save.isDeclined === true ? 'is not' : 'cannot be'} saved, because ${save.why}`;
-  if (save.kind === 'snapshot') return 'its present state is saved in a second snapshot first, which stays for a week';
-  const lacks = save.leftOut.length === 0 ? '' : `, but that backup lacks ${formatShortList(save.leftOut)}`;
-  return `its present state is backed up to ${save.storage} while it is stopped, and stays there for a week${lacks}`;
+  if (save.kind === 'snapshot') return 'its present state is saved in a second snapshot first, which stays until you delete it';
+  return `its present state is backed up to ${save.storage} while it is stopped, and stays there until you delete it`;
 }
 
 /** A second snapshot takes seconds, so only a backup has a duration worth saying. */

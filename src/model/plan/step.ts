@@ -194,7 +194,7 @@ export interface MachineStep extends StepBase {
   readonly keeping?: SnapshotKeeping;
   /** Set on the snapshot step if the rollback is left to the owner, because only a group's entry asks for it and the guest runs this. */
   readonly dataServer?: DataServer;
-  /** Set on the snapshot step if the rollback is left to the owner once the guest has written to a database: why that cannot be saved. */
+  /** Set on the snapshot step if the rollback is left to the owner: why the guest's state could not be saved before it. */
   readonly withoutSave?: string;
   /** Set on the step that saves the guest's state, if a person has asked for the rollback. An automatic one decides at its shutdown. */
   readonly save?: RollbackSave;

@@ -53,11 +53,11 @@ export function toGuestRollbackRequest({ guest, snapshot, skipsSave }: GuestRoll
   return { guest: `${guest.vmid}`, snapshot, ...omitUndefined({ skipsSave }) };
 }
 
-/** @param remedy - What would let the save succeed. It comes first, because the other way loses data. */
-export function adviseOnFailedSave(rollback: GuestRollback, remedy: string): RichText {
-  const request = toGuestRollbackRequest(rollback);
+/** @param remedy - What would let the save succeed, unless asking again is enough. It comes first, because the other way loses data. */
+export function adviseOnFailedSave(request: GuestRollbackRequest, snapshotAtMs: number, remedy: RichText | undefined): RichText {
   const [retry, unsaved] = [formatGuestRollbackCommand(request), formatGuestRollbackCommand({ ...request, skipsSave: true })];
-  return rich`${remedy}, then: ${retry}; to roll back without saving, and lose all changes since ${formatZonedDateTime(rollback.snapshotAtMs)}: ${unsaved}`;
+  const saved = remedy === undefined ? rich`to save it and roll it back: ${retry}` : rich`${remedy}, then: ${retry}`;
+  return rich`${saved}; to roll back without saving, and lose all changes since ${formatZonedDateTime(snapshotAtMs)}: ${unsaved}`;
 }
 
 export function formatGuestRollbackTarget({ snapshot, snapshotAtMs }: GuestRollback): string {

@@ -31,8 +31,7 @@ export async function observeSpelling(trial: Trial, { config, targets }: Spelled
 
 /**
  * A plan repeats its targets as they were given, the text of a finding names entries of the configuration, and a remedy spells out an entry
- * that does not exist yet, or names the group's entry or the line to change. These are left out, and so is `withoutSave`, the limit
- * that only a guest's own entry lifts.
+ * that does not exist yet, or names the group's entry or the line to change. These are left out.
  */
 async function readPlan(program: SimulatedProgram, targets: readonly string[]): Promise<readonly string[]> {
   const { exit, out } = await program.calls(['plan', '--json', ...targets]);
@@ -40,7 +39,7 @@ async function readPlan(program: SimulatedProgram, targets: readonly string[]): 
   if (error?.problems !== undefined) throw new Error(`the configuration was refused: ${out}\n${program.config}`);
   const blockers = findings.filter(({ severity }) => severity === 'blocker').map(({ check, subject }) => `${check} blocks ${subject}`);
   const fields = listFields('plan', plan)
-    .filter((line) => !line.startsWith('plan.targets.requested') && !/^\S+\.withoutSave /.test(line))
+    .filter((line) => !line.startsWith('plan.targets.requested'))
     .map((line) => line.replaceAll(/, with guests\.patch\.\d+: \{ name: [^,]+, (snapshot|backup): \S+ \}/g, ''))
     .map((line) => line.replaceAll(/(set (?:snapshot|backup): \S+) in guests\.patch\.(?:pool|type):[\w.-]+/g, '$1 for this guest'))
     .map((line) => line.replace(/set (guests\.patch\.\d+): \{ name: [^,]+, /, 'add to $1: { '))

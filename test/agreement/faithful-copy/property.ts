@@ -48,9 +48,7 @@ export async function compareRehearsalWithRun(
 /** `check` also warns of the obstacles of a later reboot, which no run does. A dry run then gives the results of the same checks. */
 async function readTodaysFindings(program: SimulatedProgram, targets: readonly string[]): Promise<FindingsAndPlan['findings']> {
   const checked = await callForJson<FindingsAndPlan & { readonly canReboot?: boolean }>(program, ['check', ...targets]);
-  // Only `check` advises on the settings for saving. A plan has that fact in its steps, and those are compared.
-  if (checked.canReboot !== false)
-    return checked.findings.filter(({ headline }) => !headline.includes('cannot be saved before a rollback'));
+  if (checked.canReboot !== false) return checked.findings;
   const { findings } = await callForJson<FindingsAndPlan>(program, ['run', ...targets, '--dry-run']);
   return findings.filter((finding) => checked.findings.some(({ check }) => check === finding.check));
 }

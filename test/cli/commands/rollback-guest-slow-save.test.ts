@@ -41,7 +41,7 @@ test('refuses a save that cannot end before the guest stops, and goes on with --
   const { guest, call, getState } = await patchOvernight(8000, 180);
   const stops = guest.interruptions.length;
   const refusal = await call('rollback photos --yes', 3);
-  assert.match(refusal, /cannot be saved in time.*more than 2 h.*down for at least 2 h 5\d min.*deadlines.drain: 360/);
+  assert.match(refusal, /cannot be saved.*more than 2 h.*down for at least 2 h 5\d min.*deadlines.drain to at least 360/);
   assert.deepEqual([guest.interruptions.length, getState()], [stops, { isUp: true, hasUpdate: true, backups: 0 }]);
   assert.match(await call(findUnsavedRollback(refusal), 0), /its present state is not saved, because you have chosen --no-save/);
   assert.deepEqual(getState(), { isUp: true, hasUpdate: false, backups: 0 });

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { runningProgramNamesQuery, runningProgramNamesScript } from '../../../src/clients/linux/server-processes.ts';
-import { writtenDatabaseFilesQuery } from '../../../src/stages/os-patching/clients/database-files.ts';
 import { skipUnlessInstalled } from '../../support/required-programs.ts';
 import { parsed } from '../command-results.ts';
 
@@ -45,12 +44,6 @@ for (const tools of ['Debian', 'BusyBox'] as const) {
   test(`${tools} finds its own shell among the real processes`, options, (t) => {
     const text = createMachine(t, tools, {}).run(runningProgramNamesQuery.command.argv);
     assert.ok(parsed(runningProgramNamesQuery, text).includes('sh'));
-  });
-
-  test(`${tools} finds a written SQLite file with an unusual name by its header`, options, (t) => {
-    const { root, run } = createMachine(t, tools, { 'srv/server.sqlitedb': 'SQLite format 3\0rest', 'srv/a.db': 'x', 'srv/notes': 'x' });
-    const query = writtenDatabaseFilesQuery([join(root, 'srv')], 5);
-    assert.deepEqual([...parsed(query, run(query.command.argv))].sort(), [`${root}/srv/a.db`, `${root}/srv/server.sqlitedb`]);
   });
 }
 

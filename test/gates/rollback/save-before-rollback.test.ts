@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findSecondSnapshotObstacle } from '../../../src/gates/rollback/rollback-storage.ts';
-import { canRollBackPastSnapshot, decideAutomaticSave, estimateBackupS } from '../../../src/gates/rollback/save-before-rollback.ts';
+import {
+  canRollBackPastSnapshot,
+  estimateBackupS,
+  findSaveGap,
+  type SaveProgress,
+} from '../../../src/gates/rollback/save-before-rollback.ts';
+import type { AssessedSave } from '../../../src/model/plan/rollback-save.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { mib } from '../../../src/model/text/format.ts';
 
-const written = { kind: 'written', evidence: 'it has written to /a.db' } as const;
 const backup = { kind: 'backup', storage: 'usb', leftOut: [], usuallyS: 600 } as const;
 
 test('a second snapshot needs a storage that can roll back past it', () => {
@@ -17,32 +22,32 @@ test('a second snapshot needs a storage that can roll back past it', () => {
   assert.equal(canRollBackPastSnapshot('dir', true), false);
 });
 
-test('a save that can begin must succeed, unless it is waived', () => {
-  assert.deepEqual(decideAutomaticSave(backup, written), { allowed: true, save: backup, isRequired: true });
-  assert.deepEqual(decideAutomaticSave(backup, 'waived'), { allowed: true, save: backup, isRequired: false });
-  assert.deepEqual(decideAutomaticSave(backup, { kind: 'idle' }), { allowed: true, save: backup, isRequired: true });
+const planned = (save: AssessedSave): SaveProgress => ({ state: 'planned', save, limitMs: 600_000 });
+const made = { state: 'made', leftOut: [], hasGuestRunSince: false } as const;
+
+test('opens for a save that is complete, ends in time, and is current', () => {
+  for (const progress of [planned({ kind: 'snapshot' }), planned(backup), made])
+    assert.equal(findSaveGap(progress, { isWaived: false }), undefined);
 });
 
-test('a guest without database writes goes back even if no save can begin', () => {
-  const save = { kind: 'none', why: 'usb is full' } as const;
-  assert.deepEqual(decideAutomaticSave(save, { kind: 'idle' }), { allowed: true, save, isRequired: false });
-});
-
-for (const [save, why] of [
-  [{ ...backup, usuallyS: 601 }, 'its backup would take more than 10 min'],
-  [{ ...backup, leftOut: ['mp0'] }, 'its backup would lack mp0'],
-  [{ kind: 'none', why: 'usb is full' }, 'usb is full'],
+for (const [progress, why, remedy] of [
+  [
+    planned({ ...backup, usuallyS: 601 }),
+    'its backup would take more than 10 min, and keep it down for at least 10 min 1 s',
+    'to allow that, set deadlines.drain to at least 60',
+  ],
+  [planned({ ...backup, leftOut: ['mp0'] }), 'its backup would lack mp0', 'include that in its backups'],
+  [planned({ kind: 'none', why: 'usb is full', remedy: 'free space on usb' }), 'usb is full', 'free space on usb'],
+  [planned({ kind: 'none', why: 'you have chosen --no-save', isDeclined: true }), 'you have chosen --no-save', 'fix the cause'],
+  [{ ...made, leftOut: ['mp0', 'mp1'] }, 'its backup lacks mp0 and mp1', 'include those in its backups'],
+  [{ ...made, hasGuestRunSince: true }, 'it has been started again, and what it has written since is not saved', undefined],
+  [{ state: 'missing' }, 'nothing has saved its present state', undefined],
 ] as const)
-  test(`a written database prevents the rollback if ${why}`, () => {
-    const refusal = { allowed: false, why: `it has written to /a.db, and that cannot be saved because ${why}` };
-    assert.deepEqual(decideAutomaticSave(save, written), refusal);
-    assert.equal(decideAutomaticSave(save, 'waived').allowed, true);
+  test(`opens only for the request's own waiver if ${why}`, () => {
+    const gap = findSaveGap(progress, { isWaived: false });
+    assert.deepEqual([gap?.why, gap?.remedy], [why, remedy]);
+    assert.equal(findSaveGap(progress, { isWaived: true }), undefined);
   });
-
-test('a second snapshot saves a written database', () => {
-  const save = { kind: 'snapshot' } as const;
-  assert.deepEqual(decideAutomaticSave(save, written), { allowed: true, save, isRequired: true });
-});
 
 test('estimates a backup by its data', () => assert.equal(estimateBackupS(2001 * mib), 11));
 

@@ -206,6 +206,7 @@ export function planMachinePatching(
   const mayRollBack =
     snapshot &&
     dataServer === undefined &&
+    withoutSave === undefined &&
     allowsAutomaticRollback(settings.snapshot) &&
     changesSoftware &&
     !lacksChecksForRollback(settings) &&

@@ -19,7 +19,7 @@ import { getVersionKey } from '../../../model/packages/suspect-update.ts';
 import { formatSuspectSet } from '../../../model/rejected-versions/rejection-text.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
-import { planRequestedSave } from './requested-save.ts';
+import { judgeRequestedSave, planRequestedSave } from './requested-save.ts';
 import { describeRestoreWork } from './requested-restore.ts';
 import { listRestoredResources } from '../clients/config-text.ts';
 import { assessRestore } from '../restore/assess-restore.ts';
@@ -45,6 +45,12 @@ export async function planRequestedRollback(
   const restoreS = restore && estimateBackupS(restore.dataBytes);
   const restores = restore && listRestoredResources(guest.kind, snapshot, restore.archived);
   const save = await planRequestedSave(rollback, guest, cluster, runtime);
+  const refusal = judgeRequestedSave(rollback, save, runtime);
+  if (refusal !== undefined)
+    return {
+      machines: [],
+      skippedMachines: [{ subject: title, why: `it cannot be saved, because ${refusal.evidence}`, remedy: refusal.advice }],
+    };
   const buildStep = (name: keyof OsPatchingHandlers, why: string): MachineStep => ({
     ...createMachineStep(stage, title, name, handlers[name], why),
     ...getMachineId({ title, guest }),

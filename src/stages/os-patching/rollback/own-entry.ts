@@ -19,3 +19,8 @@ export function findProtectedDataServer(step: MachineStep, context: RunContext):
   const [planned] = listTurnSteps(step.node, context.state()).flatMap(({ dataServer }) => dataServer ?? []);
   return planned ?? findDataServerInBaseline(getRecordedLists(step, context));
 }
+
+/** The plan has told the owner that the rollback is theirs, so that holds even if the guest could be saved by now. */
+export function findPlannedSaveGap(step: MachineStep, context: RunContext): string | undefined {
+  return listTurnSteps(step.node, context.state()).find(({ withoutSave }) => withoutSave !== undefined)?.withoutSave;
+}

@@ -40,11 +40,10 @@ import type { Cause } from '../../../model/run/cause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
-import { getRequestedSaveLimitMs } from '../../../gates/rollback/save-before-rollback.ts';
+import { getRequestedSaveLimitMs, maxAutomaticSaveMs, type SaveGap } from '../../../gates/rollback/save-before-rollback.ts';
 import { maxRollbackRequestAgeMs } from '../../../gates/rollback/requested-guest-rollback.ts';
-import { maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
-import { findProtectedDataServer } from './own-entry.ts';
-import { formatGuestRollbackCommand } from '../../../model/run/guest-rollback.ts';
+import { findPlannedSaveGap, findProtectedDataServer } from './own-entry.ts';
+import { adviseOnFailedSave, formatGuestRollbackCommand } from '../../../model/run/guest-rollback.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
 
@@ -107,6 +106,7 @@ export function decideGuestRollback(
     isCausedByUpgrade: cause.isCausedByUpgrade && (getSnapshotTimeMs(step, context) ?? Infinity) >= lostAtMs,
     setting: getPlannedSettings(step, context).snapshot,
     isProtectedServer: findProtectedDataServer(step, context) !== undefined,
+    isPlannedUnsaved: findPlannedSaveGap(step, context) !== undefined,
     isLockedOut: findMachinePlan(step.node, context.state())?.isRollbackLockedOut === true,
     lacksChecks: lacksRequiredChecks(step, context),
     isSnapshotOfThisRun: getRollbackSnapshotName(step, context) === getRunSnapshotName(context.state().run),
@@ -125,6 +125,7 @@ function lacksRequiredChecks(step: MachineStep, context: RunContext): boolean {
 const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
   'not-enabled': 'snapshot: true is not set for this guest',
   'data-server': 'it holds the data of others, and has no entry of its own with snapshot: true',
+  unsaved: 'its plan has left the rollback to you, because it cannot be saved',
   'locked-out': 'somebody would have to unlock the guest after a rollback',
   'no-checks': 'with upgrade: command, a rollback needs checks that passed before the update',
   'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would discard everything written since then',
@@ -160,6 +161,13 @@ function adviseRequestedRollback(step: MachineStep, context: RunContext): RichTe
   const snapshot = getRollbackSnapshotName(step, context);
   if (context.state().guestRollback !== undefined || step.guest === undefined || snapshot === undefined) return manualRollbackAdvice;
   return rich`to undo the update and everything else since its snapshot: ${formatGuestRollbackCommand({ guest: `${step.guest.vmid}`, snapshot })}`;
+}
+
+/** The refusal of the gate in `gates/rollback/save-before-rollback.ts`. */
+export function createUnsavedRefusal(step: MachineStep, { why, remedy }: SaveGap, context: RunContext): PauseError {
+  const [snapshot, atMs] = [getRollbackSnapshotName(step, context), getSnapshotTimeMs(step, context)];
+  if (step.guest === undefined || snapshot === undefined || atMs === undefined) return createRollbackRefusal(step, why, context);
+  return createRollbackRefusal(step, why, context, adviseOnFailedSave({ guest: `${step.guest.vmid}`, snapshot }, atMs, remedy));
 }
 
 export function createRollbackRefusal(
@@ -254,7 +262,7 @@ function findSnapshotOfEarlierRun({ node, guest }: MachineStep, context: RunCont
   return config?.known === true ? config.value.snapshots?.filter(isSnapshotBeforeUpdate).at(-1) : undefined;
 }
 
-/** This is worded before the save, so it is true with and without one. A saved state has a note of its own. */
+/** This is worded before the save. The saved state has a note of its own. */
 export function describeDiscardedWrites(step: MachineStep, context: RunContext): string {
   return `what was written between${formatSnapshotTime(step, getTimedSnapshotName(context), context) || ' the snapshot'} and the rollback is no longer in the guest`;
 }
@@ -273,7 +281,9 @@ function describeOwnersChoice(step: MachineStep, context: RunContext): string | 
   const { snapshot } = getPlannedSettings(step, context);
   if (snapshot === 'keep') return 'snapshot: keep leaves the rollback to you';
   const server = allowsAutomaticRollback(snapshot) ? findProtectedDataServer(step, context) : undefined;
-  return server && `the guest runs a ${server}, so its rollback is left to you`;
+  if (server !== undefined) return `the guest runs a ${server}, so its rollback is left to you`;
+  const unsaved = findPlannedSaveGap(step, context);
+  return unsaved && `its rollback is left to you, because it cannot be saved: ${unsaved}`;
 }
 
 /** The text may be read days later, so it gives an age only as the reason why the guest was not rolled back. */

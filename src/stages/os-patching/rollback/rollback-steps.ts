@@ -171,7 +171,7 @@ const rollBackToSnapshotHandler = defineGuestJobStep(
         return { yes: true, detail: 'the guest has already been started again' };
       }
       return (
-        (await recoverUnfinishedRollback(step, tool, name, context)) ?? {
+        (await recoverUnfinishedRollback(step, tool, name, context, assertSavedStateCurrent)) ?? {
           yes: false,
           evidence: 'the rollback has not started',
           again: true,

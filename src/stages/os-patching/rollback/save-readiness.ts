@@ -13,13 +13,13 @@ import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
 import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
-import { decideAutomaticSave } from '../../../gates/rollback/save-before-rollback.ts';
+import { findSaveGap, maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { isMachineStep, type MachineStep } from '../../../model/plan/step.ts';
 import { findOtherBackup } from '../copies/backup-locks.ts';
 import { planRollbackSave, predictRollbackSave } from '../saved-state/plan-save.ts';
 import { findGuest } from '../storage/read-pools.ts';
-import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
+import { createUnsavedRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
@@ -66,7 +66,11 @@ export function withSaveReadiness(handler: MachineStepHandler): MachineStepHandl
   const remember: MachineStepHandler['remember'] = async (step, context) => {
     const blocker = findSaveBlocker(step, context);
     if (blocker !== undefined && context.state().guestRollback !== undefined)
-      throw createRollbackRefusal(step, `its present state cannot be saved, because ${blocker}`, context, 'ask again when that has ended');
+      throw createUnsavedRefusal(
+        step,
+        { why: `its present state cannot be saved, because ${blocker}`, remedy: 'wait until that has ended' },
+        context,
+      );
     return (await handler.remember?.(step, context)) ?? {};
   };
   return withWait({ ...handler, remember }, waitForOtherBackups);
@@ -109,7 +113,6 @@ async function isSaveBlocked(step: MachineStep, guest: GuestFacts, context: RunC
   if (saving.save !== undefined) return saving.save.kind === 'backup' && (await readBlocker(step, guest, context)) !== undefined;
   const settings = getPlannedSettings(step, context);
   if (typeof settings.backup !== 'string' || (await readBlocker(step, guest, context)) === undefined) return false;
-  const possible = await planRollbackSave(guest, settings, context.getClusterState(), context.runtime);
-  const decision = decideAutomaticSave(possible, 'waived');
-  return decision.allowed && decision.save.kind === 'backup';
+  const save = await planRollbackSave(guest, settings, context.getClusterState(), context.runtime);
+  return save.kind === 'backup' && findSaveGap({ state: 'planned', save, limitMs: maxAutomaticSaveMs }, { isWaived: false }) === undefined;
 }

@@ -1,44 +1,51 @@
 /**
  * Saves what a rollback is about to discard. No write may fall between the two, so three steps work together:
  *
- * 1. `shut-down` decides how the guest is saved, while it still runs and can be asked, and journals that.
+ * 1. `shut-down` decides how the guest is saved, and journals that. It refuses to stop a guest that cannot be saved.
  * 2. `save-state` makes the copy of the stopped guest.
- * 3. `roll-back` refuses if the guest has been started since, for example by its node's boot.
+ * 3. `roll-back` refuses unless that copy exists, or if the guest has been started since, for example by its node's boot.
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { guestStopArgv } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { clusterTasksQuery } from '../../../clients/proxmox/pvesh.ts';
 import { getPlannedSettings } from '../../../engine/context/planned-settings.ts';
-import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { type RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type MachineStepHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { UnreadableStateError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
-import { decideAutomaticSave, getRequestedSaveLimitMs, maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
-import type { RollbackSave } from '../../../model/plan/rollback-save.ts';
+import {
+  findSaveGap,
+  getRequestedSaveLimitMs,
+  maxAutomaticSaveMs,
+  type SaveProgress,
+} from '../../../gates/rollback/save-before-rollback.ts';
+import type { AssessedSave, RollbackSave } from '../../../model/plan/rollback-save.ts';
 import { isMachineStep, type MachineStep, type StepId } from '../../../model/plan/step.ts';
 import { savedStateLifetimeMs } from '../../../model/records/guest-copy.ts';
 import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
-import { adviseOnFailedSave } from '../../../model/run/guest-rollback.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
 import { guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
-import { defineGuestJobStep, getStepStartMs, isGuestStopped, type GuestJobTargetAndState } from '../guest-tasks/guest-jobs.ts';
+import {
+  defineGuestJobStep,
+  getStepStartMs,
+  isGuestStopped,
+  locateStepGuest,
+  type GuestJobTargetAndState,
+} from '../guest-tasks/guest-jobs.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { finishGuestJob } from '../copies/own-snapshots.ts';
-import { readDatabaseActivity } from '../saved-state/database-activity.ts';
 import { planRollbackSave } from '../saved-state/plan-save.ts';
-import { findSavedState } from '../saved-state/retrieval-advice.ts';
 import { readCopyProgress, startCopy, type CopyFailure, type CopyOrder } from '../copies/make-copy.ts';
 import { findGuest, readCurrentCluster } from '../storage/read-pools.ts';
 import { assertGuestOutsideHa } from './ha-steps.ts';
-import { isRollbackSetByOwnEntry } from './own-entry.ts';
-import { assertRollbackAllowed, createRollbackRefusal, getSnapshotAgeMs } from './rollback-facts.ts';
+import { assertRollbackAllowed, createRollbackRefusal, createUnsavedRefusal } from './rollback-facts.ts';
 import { assertStoragesCanRollBack } from './rollback-readiness.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { findSaveBlocker } from './save-readiness.ts';
+import { findUnsavedData, hasStartedSinceSave, isSaveWaived, listStartTasks } from './unsaved-data.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -53,34 +60,48 @@ export function withSaveDecision(shutDown: MachineStepHandler): MachineStepHandl
   };
 }
 
-/** @throws PauseError if the rollback is left to the owner. */
+/** @throws PauseError if the guest cannot be saved. */
 async function decideSave(step: MachineStep, context: RunContext): Promise<StepCrashRecoveryData> {
-  // A rollback that release 0.8.0 or an older one has planned lacks that step.
   const saving = context.state().steps.get(getSiblingStepId(step, 'save-state'))?.step;
-  if (saving === undefined || !isMachineStep(saving) || saving.save !== undefined) return {};
+  // A rollback that release 0.8.0 or an older one has planned lacks that step.
+  if (saving === undefined || !isMachineStep(saving)) {
+    assertGateOpen({ state: 'missing' }, step, context);
+    return {};
+  }
+  const save = saving.save ?? (await planAutomaticSave(step, context));
+  assertSavePossible(save, saving, context);
+  if (saving.save !== undefined || save.kind === 'none') return {};
+  return save;
+}
+
+async function planAutomaticSave(step: MachineStep, context: RunContext): Promise<AssessedSave> {
   const cluster = await readCurrentCluster(context);
   const guest = findGuest(cluster, step.guest?.vmid);
   if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
-  const possible = await planRollbackSave(guest, getPlannedSettings(step, context), cluster, context.runtime);
-  const databases = isRollbackSetByOwnEntry(step, context)
-    ? 'waived'
-    : await readDatabaseActivity(step, getSnapshotAgeMs(step, context) ?? 0, context);
-  const blocker = possible.kind === 'backup' ? findSaveBlocker(step, context) : undefined;
-  // The save would succeed later, so the guest waits for its owner instead of losing its writes.
-  if (blocker !== undefined && databases !== 'waived')
-    throw createRollbackRefusal(step, `its present state cannot be saved, because ${blocker}`, context);
-  const decision = decideAutomaticSave(blocker === undefined ? possible : { kind: 'none', why: blocker }, databases);
-  if (!decision.allowed) throw createRollbackRefusal(step, decision.why, context);
-  return { ...decision.save, isRequired: decision.isRequired };
+  const save = await planRollbackSave(guest, getPlannedSettings(step, context), cluster, context.runtime);
+  const blocker = save.kind === 'backup' ? findSaveBlocker(step, context) : undefined;
+  return blocker === undefined ? save : { kind: 'none', why: blocker, remedy: 'wait until that has ended' };
 }
 
-function getSave(step: MachineStep, context: RunContext): RollbackSave & { readonly isRequired: boolean } {
-  if (step.save !== undefined) return { ...step.save, isRequired: true };
-  const { kind, storage, leftOut, why, isRequired } = getStepRecoveryData(context.state(), getSiblingStepId(step, 'shut-down')) ?? {};
-  const need = { isRequired: isRequired === true };
-  if (kind === 'snapshot') return { kind, ...need };
-  if (kind === 'backup' && typeof storage === 'string' && typeof leftOut === 'object') return { kind, storage, leftOut, ...need };
-  if (kind === 'none' && typeof why === 'string') return { kind, why, ...need };
+/** @param saving - The step `save-state`. */
+function assertSavePossible(save: AssessedSave, saving: MachineStep, context: RunContext): void {
+  assertGateOpen({ state: 'planned', save, limitMs: getSaveLimitMs(saving, context) }, saving, context);
+}
+
+function assertGateOpen(progress: SaveProgress, step: MachineStep, context: RunContext): void {
+  const gap = findSaveGap(progress, { isWaived: isSaveWaived(context.state()) });
+  if (gap === undefined) return;
+  const why = progress.state === 'planned' ? `its present state cannot be saved, because ${gap.why}` : gap.why;
+  throw createUnsavedRefusal(step, { ...gap, why }, context);
+}
+
+/** Releases up to 0.10.0 also journaled the decision for a save of the kind `none`, or for an incomplete one. */
+function getSave(step: MachineStep, context: RunContext): RollbackSave {
+  if (step.save !== undefined) return step.save;
+  const { kind, storage, leftOut, why } = getStepRecoveryData(context.state(), getSiblingStepId(step, 'shut-down')) ?? {};
+  if (kind === 'snapshot') return { kind };
+  if (kind === 'backup' && typeof storage === 'string' && typeof leftOut === 'object') return { kind, storage, leftOut };
+  if (kind === 'none' && typeof why === 'string') return { kind, why };
   throw new Error(`nothing has decided how ${step.node} is saved`);
 }
 
@@ -105,12 +126,14 @@ export const saveStateHandler = defineGuestJobStep(
   {
     remember: async (step, context) => {
       if (getSave(step, context).kind === 'none') return {};
-      const { hostShell } = getShellOnNodeHostingGuest(step, context);
-      return { boot: await runQuery(hostShell, bootIdAndPid1StartTimeQuery), starts: await listStartTasks(step, context) };
+      const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+      return { boot: await runQuery(hostShell, bootIdAndPid1StartTimeQuery), starts: await listStartTasks(guest.vmid, context) };
     },
     run: async (step, tool, context) => {
       const save = getSave(step, context);
-      if (save.kind === 'none' || tool.job.kind === 'working') return;
+      if (tool.job.kind === 'working') return;
+      assertSavePossible(save, step, context);
+      if (save.kind === 'none') return;
       if (!(await wrapQueryErrorAsStepNotStarted(prepareGuest(step, tool, context)))) return;
       const refusal = await startCopy(step, toCopyOrder(save, step, tool, context), context);
       (context.perRun.saveRefusals ??= new Map()).set(step.id, refusal);
@@ -131,7 +154,8 @@ async function prepareGuest(step: MachineStep, tool: GuestJobTargetAndState, con
   await assertGuestOutsideHa(step, context);
   assertRollbackAllowed(step, context);
   await assertStoragesCanRollBack(step, context);
-  if (await hasStartedSinceSave(step, context)) throw createRollbackRefusal(step, startedAgain, context);
+  const hasGuestRunSince = await hasStartedSinceSave(step.node, guest.vmid, context.state(), context);
+  assertGateOpen({ state: 'made', leftOut: [], hasGuestRunSince }, step, context);
   if (await isGuestStopped(hostShell, guest)) return true;
   // The rollback would cut the power of a guest that has not shut down, too.
   await finishGuestJob(tool, context, guestStopArgv(guest));
@@ -155,9 +179,7 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
     case 'failed': {
       // The backup may exist, and would be left behind unrecorded.
       if (progress.failure.code === 'unreadable') return { yes: false, evidence: progress.failure.why };
-      const why = describeSaveFailure(save.kind, progress.failure);
-      if (save.isRequired) throw createSaveFailure(step, why, context);
-      return { yes: true, detail: `not saved, because ${why}` };
+      throw createSaveFailure(step, describeSaveFailure(save.kind, progress.failure), context);
     }
     case 'made': {
       const { run, lastAtMs } = context.state();
@@ -187,31 +209,17 @@ function describeSaveFailure(kind: CopyOrder['kind'], { code, why }: CopyFailure
 }
 
 function createSaveFailure(step: MachineStep, why: string, context: RunContext): PauseError {
-  const { guestRollback } = context.state();
-  const advice = guestRollback && adviseOnFailedSave(guestRollback, 'fix the cause, or raise deadlines.drain if the backup was too slow');
-  return createRollbackRefusal(step, `its present state was not saved, because ${why}`, context, advice);
+  // A requested rollback has more time than an automatic one.
+  const remedy = step.save === undefined ? 'fix the cause' : 'fix the cause, or raise deadlines.drain if the backup was too slow';
+  return createUnsavedRefusal(step, { why: `its present state was not saved, because ${why}`, remedy }, context);
 }
 
-const startedAgain = 'it has been started again, and what it has written since is not saved';
-
-/** @throws PauseError */
+/**
+ * Asks the gate right before the guest's volumes are reset, also if that repeats an attempt.
+ *
+ * @throws PauseError
+ */
 export async function assertSavedStateCurrent(step: MachineStep, context: RunContext): Promise<void> {
-  if (findSavedState(step.node, context.state()) === undefined) return;
-  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
-  if ((await hasStartedSinceSave(step, context)) || !(await isGuestStopped(hostShell, guest)))
-    throw createRollbackRefusal(step, startedAgain, context);
-}
-
-/** The tasks also show a guest that has stopped again. They are compared by their IDs, because the clock may have been set. */
-async function hasStartedSinceSave(step: MachineStep, context: RunContext): Promise<boolean> {
-  const before = getStepRecoveryData(context.state(), getSiblingStepId(step, 'save-state'))?.['starts'];
-  return typeof before === 'object' && (await listStartTasks(step, context)).some((task) => !before.includes(task));
-}
-
-/** A node that boots tries to start a locked guest too, and fails. */
-async function listStartTasks({ guest }: MachineStep, context: RunContext): Promise<readonly string[]> {
-  const tasks = await runQuery(getLocalShell(context), clusterTasksQuery);
-  return tasks.flatMap(({ id, type, upid, outcome = 'OK' }) =>
-    id === `${guest?.vmid}` && /^(qm|vz)start$/.test(type) && /^(OK|WARNINGS)/.test(outcome) ? upid : [],
-  );
+  const gap = await findUnsavedData(step.node, locateStepGuest(step, context), context.state(), context);
+  if (gap !== undefined) throw createUnsavedRefusal(step, gap, context);
 }

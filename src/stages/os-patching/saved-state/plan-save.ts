@@ -8,7 +8,7 @@ import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { listBackupOmissions } from '../../../model/plan/protection.ts';
-import type { RollbackSave } from '../../../model/plan/rollback-save.ts';
+import { toMissingSave, type AssessedSave } from '../../../model/plan/rollback-save.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { queryBackups, queryExcludedPaths } from '../backup/plan-backup.ts';
 import { listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
@@ -24,7 +24,7 @@ export async function predictRollbackSave(
   settings: Settings,
   cluster: ClusterState,
   { ports }: PlanRuntime,
-): Promise<RollbackSave> {
+): Promise<AssessedSave> {
   const obstacle = await findLinearStorage(listGuestStorages(guest, cluster, ports.shell));
   return obstacle === undefined ? { kind: 'snapshot' } : predictSaveByBackup(guest, settings, cluster, obstacle);
 }
@@ -36,17 +36,18 @@ export async function planRollbackSave(
   cluster: ClusterState,
   { ports, config }: PlanRuntime,
   snapshotObstacle?: string,
-): Promise<RollbackSave> {
+): Promise<AssessedSave> {
   const storages = listGuestStorages(guest, cluster, ports.shell);
   const obstacle = snapshotObstacle ?? (await findLinearStorage(storages)) ?? (await assessSecondSnapshotOnStorages(storages));
   if (obstacle === undefined) return { kind: 'snapshot' };
   const save = predictSaveByBackup(guest, settings, cluster, obstacle);
   if (save.kind !== 'backup') return save;
   const existing = await queryBackups(guest, save.storage, cluster, ports);
-  if (!existing.known) return { kind: 'none', why: `storage ${save.storage} cannot be read: ${existing.why}` };
+  if (!existing.known)
+    return { kind: 'none', why: `storage ${save.storage} cannot be read: ${existing.why}`, remedy: `check storage ${save.storage}` };
   const row = findStorageRow(guest, save.storage, cluster);
   const shortage = row && findProtectionShortage(row, guest.kind, existing.value);
-  if (shortage !== undefined) return { kind: 'none', why: shortage.why };
+  if (shortage !== undefined) return toMissingSave(shortage);
   const excluded = await queryExcludedPaths(guest, cluster, ports);
   if (!excluded.known) return { kind: 'none', why: `the settings of vzdump cannot be read: ${excluded.why}` };
   const leftOut = listBackupOmissions({ ...save, ...omitUndefined({ excludedPaths: excluded.value }) });
@@ -64,13 +65,14 @@ async function findLinearStorage(storages: readonly GuestStorage[]): Promise<str
   return undefined;
 }
 
-function predictSaveByBackup(guest: GuestFacts, { backup: storage }: Settings, cluster: ClusterState, obstacle: string): RollbackSave {
-  if (typeof storage !== 'string') return { kind: 'none', why: `${obstacle} and the guest has no backup setting` };
+function predictSaveByBackup(guest: GuestFacts, { backup: storage }: Settings, cluster: ClusterState, obstacle: string): AssessedSave {
+  if (typeof storage !== 'string')
+    return { kind: 'none', why: `${obstacle} and the guest has no backup setting`, remedy: 'name a storage in its setting backup' };
   if (!guest.config.known) return { kind: 'none', why: `its configuration cannot be read: ${guest.config.why}` };
   const unusable = findUnusableBackupStorage(storage, guest.node, findStorageRow(guest, storage, cluster));
-  if (unusable !== undefined) return { kind: 'none', why: unusable.why };
+  if (unusable !== undefined) return toMissingSave(unusable);
   if (listStoragesServedByMachine(guestToMachineIdentity(guest), cluster).includes(storage))
-    return { kind: 'none', why: `it serves its own backup storage ${storage}` };
+    return { kind: 'none', why: `it serves its own backup storage ${storage}`, remedy: 'name another storage in its setting backup' };
   // A rollback leaves the node's own folders and devices alone.
   const volumes = guest.config.value.volumes.filter((volume) => volume.storage !== undefined);
   return { kind: 'backup', storage, leftOut: listVolumesLeftOut(guest.kind, { ...guest.config.value, volumes, mapped: [], needs: [] }) };

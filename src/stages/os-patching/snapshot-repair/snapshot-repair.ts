@@ -86,6 +86,7 @@ export function formatSnapshotRemovalCommands(
 /**
  * Repeats a rollback that has failed or was interrupted after it had locked the guest.
  *
+ * @param assertSaved - Refuses the repetition if it would reset something that is not saved.
  * @returns `undefined` if the rollback has neither failed nor locked the guest.
  * @throws PauseError if the rollback has failed for good.
  */
@@ -94,6 +95,7 @@ export async function recoverUnfinishedRollback(
   tool: GuestJobTargetAndState,
   name: string,
   context: RunContext,
+  assertSaved: (step: MachineStep, context: RunContext) => Promise<void>,
 ): Promise<StepProbeResult | undefined> {
   const { guest, job } = tool;
   const leftovers = await readSnapshotLeftovers(tool, name, 'rollback');
@@ -107,6 +109,7 @@ export async function recoverUnfinishedRollback(
     leftovers.kind !== 'none' || (job.kind !== 'failed' && findUnfinishedRollback(context.state(), guest.vmid) !== undefined);
   const waiting = mayHaveTouchedDisks ? await prepareRepeatedRollback(step, tool, name, context) : undefined;
   if (waiting !== undefined) return waiting;
+  if (leftovers.kind === 'repairable') await assertSaved(step, context);
   const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
   if (repair !== undefined || job.kind !== 'failed') return repair;
   await closeRefusedRollback(step, context);

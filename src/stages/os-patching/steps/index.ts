@@ -25,7 +25,6 @@ import { packageManagerDrivers } from '../package-managers/index.ts';
 import { defineMachineStep } from '../machine/define-step.ts';
 import { withBaselineOfUpdate } from '../rollback/past-turns.ts';
 import { getSaveLockWaitMs, saveStateHandler, withSaveDecision } from '../rollback/save-step.ts';
-import { withDatabaseBaseline } from '../saved-state/database-activity.ts';
 import { withSaveReadiness, withSaveReadinessBeforeUpdate } from '../rollback/save-readiness.ts';
 
 function onMachine(handler: MachineStepHandler): MachineStepHandler {
@@ -40,7 +39,7 @@ const sharedHandlers = {
   'free-space': freeSpaceHandler,
   fetch: withPoolCheck(onMachine(downloadMachinePackagesHandler)),
   snapshot: withSaveReadinessBeforeUpdate(
-    withGuestLockAndSync(withPoolCheck(withDatabaseBaseline(takeSnapshotHandler)), {
+    withGuestLockAndSync(withPoolCheck(takeSnapshotHandler), {
       sync: (_step, context) => Math.min(maxSyncWaitForSnapshotMs, getTimeLeftMs(context) / 4),
     }),
   ),

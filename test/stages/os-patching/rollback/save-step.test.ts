@@ -16,7 +16,7 @@ import { createStoredGuest, injectFault, type StoredGuestOptions } from '../save
 
 const savedName = `${snapshotName}-saved`;
 const inSnapshot = { kind: 'snapshot' } as const;
-const inBackup = { kind: 'backup', storage: 'usb', leftOut: ['mp0 (no backup=1)'] } as const;
+const inBackup = { kind: 'backup', storage: 'usb', leftOut: [] } as const;
 const startedAgain = /it has been started again, and what it has written since is not saved/;
 const { remember: _remember, ...plainHandler } = handlers.restart;
 
@@ -29,42 +29,32 @@ async function decide(turn: GuestTurn, saving: Partial<MachineStep> | 'unplanned
   return harness.drive(withSaveDecision(handler).remember?.(turn.buildStep('shut-down'), harness.context) ?? assert.fail());
 }
 
-const withDatabase = (age: string): StoredGuestOptions => ({
-  snapshot: 'if-possible',
-  insideYaml: `database-files: [{ path: /srv/shop.db, age: ${age} }]`,
-});
-
-test('requires the save of a guest that has written to a database since its snapshot', async () => {
-  const handler = { ...plainHandler, remember: () => Promise.resolve({ boot: 'b1' }) };
-  assert.deepEqual(await decide(await createStoredGuest(withDatabase('5m')), {}, handler), {
-    boot: 'b1',
-    kind: 'snapshot',
-    isRequired: true,
+for (const snapshot of ['if-possible', true] as const) {
+  test(`journals how a guest with snapshot: ${snapshot} is saved`, async () => {
+    const handler = { ...plainHandler, remember: () => Promise.resolve({ boot: 'b1' }) };
+    assert.deepEqual(await decide(await createStoredGuest({ snapshot }), {}, handler), { boot: 'b1', kind: 'snapshot' });
   });
-});
 
-test('requires the save of a guest whose database is idle, because it may have written other files', async () => {
-  assert.deepEqual(await decide(await createStoredGuest(withDatabase('2h'))), { kind: 'snapshot', isRequired: true });
-});
-
-test('saves a guest without depending on that if its own entry asks for the rollback', async () => {
-  const guest = await createStoredGuest({ ...withDatabase('0s'), snapshot: true });
-  assert.deepEqual(await decide(guest), { kind: 'snapshot', isRequired: false });
-});
-
-test('refuses before the shutdown if writes to a database cannot be saved', async () => {
-  await assert.rejects(decide(await createStoredGuest({ ...withDatabase('0s'), disk: 'zfs' })), {
-    code: 'check.blocked',
-    message: /it has written to \/srv\/shop.db, and that cannot be saved/,
+  test(`refuses before the shutdown if a guest with snapshot: ${snapshot} cannot be saved`, async () => {
+    await assert.rejects(decide(await createStoredGuest({ snapshot, kind: 'qemu', disk: 'iscsi' })), {
+      code: 'check.blocked',
+      message: /its present state cannot be saved, because storage iscsi .* has no backup setting/,
+    });
   });
+}
+
+test('decides nothing if a person has confirmed the save', async () => {
+  assert.deepEqual(await decide(await createStoredGuest(), { save: inSnapshot }), {});
 });
 
-test('decides nothing if a person has confirmed the save, or an older release has planned none', async () => {
-  assert.deepEqual(
-    [await decide(await createStoredGuest(), { save: inSnapshot }), await decide(await createStoredGuest(), 'unplanned')],
-    [{}, {}],
-  );
-});
+for (const [title, saving, message] of [
+  ['no save', 'unplanned', /nothing has saved its present state/],
+  ['a save that is impossible', { save: { kind: 'none', why: 'usb is full' } }, /cannot be saved, because usb is full/],
+  ['an incomplete save', { save: { ...inBackup, leftOut: ['mp0'] } }, /its backup would lack mp0/],
+] as const)
+  test(`refuses before the shutdown if an older release has planned ${title}`, async () => {
+    await assert.rejects(decide(await createStoredGuest(), saving), { code: 'check.blocked', message });
+  });
 
 /** The step `save-state` of a guest that has its snapshot. */
 class SaveStep {
@@ -129,7 +119,7 @@ test('takes a second snapshot, and records it as saved state for a week', async 
   assert.equal(Math.round(((retention?.untilMs ?? 0) - atMs) / 3_600_000), 168);
 });
 
-test('makes a backup, and records where it is and what it lacks', async () => {
+test('makes a backup, and records where it is', async () => {
   const save = await SaveStep.begin(inBackup, { disk: 'zfs' });
   const { harness, guest } = save.turn;
   await save.run();
@@ -137,15 +127,19 @@ test('makes a backup, and records where it is and what it lacks', async () => {
   assert.equal((await save.probe(120_000)).yes, true);
   const { name = '', backup } = harness.listEvents('copy.checked')[0]?.copy ?? assert.fail();
   assert.match(name, /^usb:backup\/vzdump-lxc-120-/);
-  assert.deepEqual([backup, guest.snapshots], [{ storage: 'usb', node: 'pve2', leftOut: ['mp0 (no backup=1)'] }, [snapshotName]]);
+  assert.deepEqual([backup, guest.snapshots], [{ storage: 'usb', node: 'pve2', leftOut: [] }, [snapshotName]]);
 });
 
-test('changes nothing if the guest cannot be saved, and lets its rollback go on', async () => {
-  const save = await SaveStep.begin({ kind: 'none', why: 'it has no backup setting' }, { guestYaml: '' });
-  assert.deepEqual(await save.finish(), { yes: true, detail: 'not saved, because it has no backup setting' });
-  assert.deepEqual([save.turn.harness.changingCommands, save.turn.harness.countCommands(/tasks/)], [[], 0]);
-  await save.assertCurrent();
-});
+for (const [decision, message] of [
+  [{ kind: 'none', why: 'it has no backup setting', isRequired: false }, /cannot be saved, because it has no backup setting/],
+  [{ ...inBackup, leftOut: ['mp0'], isRequired: false }, /its backup would lack mp0/],
+] as const)
+  test(`refuses to go on with the decision ${JSON.stringify(decision)} of release 0.10.0`, async () => {
+    const save = await SaveStep.begin(decision, { guestYaml: '' });
+    await assert.rejects(save.run(), { code: 'check.blocked', message });
+    await assert.rejects(save.assertCurrent(), /nothing has saved its present state/);
+    assert.deepEqual(save.turn.harness.changingCommands, []);
+  });
 
 for (const decision of [
   {},
@@ -160,13 +154,9 @@ for (const decision of [
 
 const failBackup = ({ guest }: GuestTurn) => guest.backupFaults.push('vanishes');
 
-test('goes on after the failure of a save that is not required', async () => {
-  const save = await SaveStep.begin({ ...inBackup, isRequired: false }, {}, failBackup);
-  assert.deepEqual(await save.finish(), { yes: true, detail: 'not saved, because storage usb lists no new backup of the guest' });
-});
-
 for (const [title, decision] of [
-  ['is required', { ...inBackup, isRequired: true }],
+  ['is automatic', inBackup],
+  ['release 0.10.0 did not require', { ...inBackup, isRequired: false }],
   ['a person has confirmed', { confirmed: inBackup }],
 ] as const)
   test(`refuses the rollback after the failure of a save that ${title}`, async () => {

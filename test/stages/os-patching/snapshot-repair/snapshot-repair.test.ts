@@ -131,7 +131,7 @@ for (const [leftovers, commands] of removals)
   });
 
 /** The VM is stopped and locked, in the middle of its rollback. */
-async function interruptRollback(options: StoredGuestOptions = {}) {
+async function interruptRollback(options: StoredGuestOptions = {}, assertSaved = (): Promise<void> => Promise.resolve()) {
   const turn = await createStoredGuest({ kind: 'qemu', guestYaml: 'status: stopped', ...options });
   const [{ harness }, step] = [turn, turn.buildStep('roll-back')];
   await turn.takeSnapshot();
@@ -141,7 +141,7 @@ async function interruptRollback(options: StoredGuestOptions = {}) {
     turn,
     recover: async (job?: object) =>
       withPlainText(
-        await harness.drive(recoverUnfinishedRollback(step, buildTool(harness, 'pve2', job), snapshotName, harness.context)),
+        await harness.drive(recoverUnfinishedRollback(step, buildTool(harness, 'pve2', job), snapshotName, harness.context, assertSaved)),
       ) as Readonly<Record<string, unknown>> | undefined,
     /** What each entry of the journal has said about missing disks. */
     listJournaledDisks: () =>
@@ -161,6 +161,12 @@ test('does not repeat a rollback on a full pool, where that would remove a disk'
   assert.deepEqual([yes, afterMs, listJournaledDisks(), countRepairs(turn.harness)], [false, 15_000, ['none'], 0]);
   assert.equal(evidence, 'storage thin on pve2 is full');
   assert.match(String(advice), new RegExp(`^(?!fix the cause).+; then on pve2: ${completion}$`));
+});
+
+test('does not repeat a rollback that would reset what nothing has saved', async () => {
+  const { turn, recover } = await interruptRollback({}, () => Promise.reject(new Error('unsaved')));
+  await assert.rejects(recover(), /unsaved/);
+  assert.equal(countRepairs(turn.harness), 0);
 });
 
 test('does not repeat a rollback while its pool cannot be read', async () => {
