@@ -15,6 +15,7 @@ export interface BackupContent {
   readonly config: string;
   readonly firewall: string | undefined;
   readonly disks: readonly SimGuestDisk[];
+  readonly volumeRoots: ReadonlyMap<string, string>;
   readonly restoreSystem: (() => void) | undefined;
 }
 
@@ -25,6 +26,7 @@ export function captureBackupContent(guest: SimGuest, firewall?: string): Backup
     config: current.replaceAll(guest.kind === 'qemu' ? /^(lock|unused\d+): .*\n/gm : /^lock: .*\n/gm, ''),
     firewall,
     disks: guest.backedUpDisks,
+    volumeRoots: new Map(guest.volumeRoots),
     restoreSystem: guest.inside && captureSystemState(guest.inside),
   };
 }

@@ -297,10 +297,10 @@ export class SimPmxcfs {
 
   #storageCfg(): string {
     return this.#world.storages.all
-      .map(({ id, type, content, shared, configuredServer: server, nodes, maxProtectedBackups }) => {
+      .map(({ id, type, pool: place, content, shared, configuredServer: server, nodes, maxProtectedBackups }) => {
         const named = server === undefined ? '' : formatServerOption(type, server);
-        const path = type === 'dir' ? `\tpath ${getStorageFolder(id)}\n` : '';
-        const pool = type === 'lvmthin' ? `\tthinpool ${id}\n\tvgname pve\n` : type === 'zfspool' ? `\tpool ${id}\n` : '';
+        const path = type === 'dir' ? `\tpath ${getStorageFolder(place)}\n` : '';
+        const pool = type === 'lvmthin' ? `\tthinpool ${id}\n\tvgname pve\n` : type === 'zfspool' ? `\tpool ${place}\n` : '';
         const where = nodes === undefined ? '' : nodes.length === 0 ? '\tdisable 1\n' : `\tnodes ${nodes.join(',')}\n`;
         const limit = maxProtectedBackups === undefined ? '' : `\tmax-protected-backups ${maxProtectedBackups}\n`;
         return `${type}: ${id}\n${path}${pool}${named}\tcontent ${content}\n${shared ? '\tshared 1\n' : ''}${where}${limit}\n`;

@@ -9,6 +9,8 @@ import type { StorageSpec, WorldSpec } from '../world/spec.ts';
 export interface SimStorage {
   readonly id: string;
   readonly type: string;
+  /** The storage whose pool or folder it names, which is usually its own. */
+  readonly pool: string;
   readonly shared: boolean;
   readonly content: string;
   readonly nodes: readonly string[] | undefined;
@@ -69,6 +71,11 @@ export class SimStorages {
     const withDefaults: Record<string, StorageSpec> = { local: { type: 'dir' }, shared: { type: 'nfs' }, ...world.storages };
     this.all = Object.entries(withDefaults).map(([id, spec]) => withStorageDefaults(id, spec, world));
     this.#byId = new Map(this.all.map((storage) => [storage.id, storage]));
+  }
+
+  /** Returns true if both storages list the same volumes. */
+  isSamePool(a: string, b: string): boolean {
+    return a === b || (this.find(a)?.pool ?? a) === this.find(b)?.pool;
   }
 
   find(id: string): SimStorage | undefined {
@@ -151,6 +158,7 @@ function withStorageDefaults(id: string, spec: StorageSpec, world: WorldSpec): S
   return {
     id,
     type,
+    pool: spec.aliasOf ?? id,
     shared: spec.shared ?? sharedStorageTypes.has(type),
     content: spec.content ?? (type === 'pbs' ? 'backup' : 'backup,images,iso,rootdir,snippets,vztmpl'),
     nodes: spec.nodes,

@@ -32,6 +32,7 @@ function fillStorage({ storages, nodes }: World, id: string): void {
 }
 
 const restoreFaultTitles = {
+  'refuses-owners': 'will fail to set the owners of its mount points',
   'is-truncated': 'will find its archive truncated',
   hangs: 'will hang',
   'is-killed': 'will be killed',

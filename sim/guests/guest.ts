@@ -42,7 +42,7 @@ export type SnapshotLock = (typeof snapshotLocks)[number];
 export const backupFaultKinds = ['fails', 'hangs', 'is-killed', 'vanishes'] as const;
 export type BackupFaultKind = (typeof backupFaultKinds)[number];
 
-export const restoreFaultKinds = ['is-truncated', 'hangs', 'is-killed'] as const;
+export const restoreFaultKinds = ['is-truncated', 'hangs', 'is-killed', 'refuses-owners'] as const;
 export type RestoreFaultKind = (typeof restoreFaultKinds)[number];
 
 /** A volume that a restore has made. */
@@ -80,6 +80,8 @@ export class SimGuest {
   detachedDisks: readonly SimGuestDisk[] = [];
   readonly deletedVolumes = new Set<string>();
   readonly restoredVolumes = new Map<string, RestoredVolume>();
+  /** The owner, mode and ACL of each volume's root folder, by volume ID. Without an entry, they are those of a new volume. */
+  readonly volumeRoots = new Map<string, string>();
   /** How the next restores go wrong, in order. */
   readonly restoreFaults: RestoreFaultKind[] = [];
   /** The node's boot during which a restore has mounted its new volumes, until they are unmounted. */

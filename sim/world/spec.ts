@@ -568,6 +568,8 @@ export interface StorageSpec {
   readonly maxProtectedBackups?: number;
   /** Backups cannot be deleted from a node, as with a backup server's token that may not prune. */
   readonly refusesDeletion?: boolean;
+  /** Another storage with the same ZFS pool or folder. Each of them lists, and can delete, the volumes of both. */
+  readonly aliasOf?: string;
 }
 
 export interface QuorumSpec {

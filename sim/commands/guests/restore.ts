@@ -119,12 +119,22 @@ async function restoreContainer(restore: Restore): Promise<string | undefined> {
   if (error === killedMessage) return error;
   guest.mountedInBoot = undefined;
   if (error === undefined) {
+    if (world.storages.find(backup.storage)?.type === 'pbs') restoreVolumeRoots(guest, backup, made);
     restoreFirewall(restore);
     return writeRestoredConfig(restore, comments, lines);
   }
   for (const disk of made) freeDisk(process, guest, disk);
   if (world.pmxcfs.remove(process.node, getFirewallPath(guest)) === 'ok') world.guests.delete(guest);
   return error;
+}
+
+/** A backup server's client does this. `tar --skip-old-files` does not, because the mounted roots exist already. */
+function restoreVolumeRoots(guest: SimGuest, { content }: SimBackup, disks: readonly SimGuestDisk[]): void {
+  for (const disk of disks) {
+    const archived = content.disks.find(({ key }) => key === disk.key);
+    const root = archived && content.volumeRoots.get(getVolumeId(archived));
+    if (root !== undefined) guest.volumeRoots.set(getVolumeId(disk), root);
+  }
 }
 
 /** A disk with `backup=0` becomes a comment. The rescan at the end, which a lock prevents, adds the VM's other volumes as unused. */
@@ -182,7 +192,7 @@ async function extract(restore: Restore, disks: readonly SimGuestDisk[]): Promis
   const { process, guest, backup } = restore;
   const { world, node } = process;
   const { boots } = node;
-  const fault = guest.restoreFaults.shift();
+  const fault = guest.restoreFaults[0] === 'refuses-owners' ? undefined : guest.restoreFaults.shift();
   const volumes = disks.flatMap((disk) => {
     const restored = guest.restoredVolumes.get(getVolumeId(disk));
     return restored === undefined || !backup.content.disks.some(({ key }) => key === disk.key) ? [] : [{ disk, restored }];
@@ -210,6 +220,7 @@ async function extract(restore: Restore, disks: readonly SimGuestDisk[]): Promis
   const goBack = prepareGoingBack(process, guest, backup.content, backup.atMs);
   for (const [index, { disk, restored }] of volumes.entries()) {
     restored.isComplete = !damaged.has(disk);
+    if (restored.isComplete) world.contents.getContent(guest, disk).replace(backup.writes?.get(disk.key));
     restored.onAttached = () => {
       restored.isInUse = true;
       if (index === 0) goBack();

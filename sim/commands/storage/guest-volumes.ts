@@ -1,4 +1,5 @@
 /** Lists, allocates and frees the volumes of a VMID, following API2/Storage/Content.pm and the plugins of pve-storage. */
+import { getStorageFolder } from '../../hosts/paths.ts';
 import { getVolumeId, listOwnDisks } from '../../guests/guest-config.ts';
 import type { SimGuest, SimGuestDisk } from '../../guests/guest.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -16,13 +17,13 @@ export function printGuestVolumes(process: SimProcess, storage: string, vmid: st
   const guest = world.guests.findIncludingDeleted(Number(vmid));
   const disks = guest === undefined || (guest.node !== node.name && !world.storages.isShared(storage)) ? [] : listOwnDisks(guest);
   const rows = disks
-    .filter((disk) => disk.storage === storage)
+    .filter((disk) => world.storages.isSamePool(disk.storage, storage))
     .map((disk) => ({
       content: guest?.kind === 'qemu' ? 'images' : 'rootdir',
       size: disk.bytes,
       ...(disk.volume.includes('/') ? { used: disk.bytes / 4 } : {}),
       vmid: Number(vmid),
-      volid: getVolumeId(disk),
+      volid: getVolumeId({ ...disk, storage }),
     }));
   process.out(JSON.stringify(rows));
   return 0;
@@ -31,7 +32,9 @@ export function printGuestVolumes(process: SimProcess, storage: string, vmid: st
 /** Makes an empty volume with the first free name. */
 export function allocateDisk({ world }: SimProcess, guest: SimGuest, { key, storage, bytes }: Omit<SimGuestDisk, 'volume'>): SimGuestDisk {
   const type = world.storages.find(storage)?.type ?? '';
-  const taken = listOwnDisks(guest).flatMap((disk) => (disk.storage === storage ? Number(/-disk-(\d+)/.exec(disk.volume)?.[1]) : []));
+  const taken = listOwnDisks(guest).flatMap((disk) =>
+    world.storages.isSamePool(disk.storage, storage) ? Number(/-disk-(\d+)/.exec(disk.volume)?.[1]) : [],
+  );
   let number = 0;
   while (taken.includes(number)) number++;
   const name = `${guest.kind === 'lxc' && type === 'zfspool' ? 'subvol' : 'vm'}-${guest.vmid}-disk-${number}`;
@@ -39,6 +42,7 @@ export function allocateDisk({ world }: SimProcess, guest: SimGuest, { key, stor
   guest.deletedVolumes.delete(getVolumeId(disk));
   guest.detachedDisks = [...guest.detachedDisks, disk];
   guest.restoredVolumes.set(getVolumeId(disk), { writtenBytes: 0, isComplete: false, isInUse: false, onAttached: undefined });
+  world.contents.addVolume(disk);
   return disk;
 }
 
@@ -57,11 +61,16 @@ export function freeDisk(process: SimProcess, guest: SimGuest, disk: SimGuestDis
   const id = getVolumeId(disk);
   const why = findNeed(guest, disk);
   if (why !== undefined && !world.log.isOperatorTyping) world.log.record({ type: 'disk.lost', title: guest.title, volume: id, why });
+  if (!disk.volume.includes('cloudinit'))
+    world.contents.change(process.isByOperator, () => {
+      world.contents.getContent(guest, disk).replace(undefined);
+      guest.volumes.delete(id);
+    });
   world.storages.write(disk.storage, node, -(guest.restoredVolumes.get(id)?.writtenBytes ?? getDiskDataBytes(process, guest, disk)));
   guest.detachedDisks = guest.detachedDisks.filter((other) => getVolumeId(other) !== id);
   guest.deletedVolumes.add(id);
   guest.restoredVolumes.delete(id);
-  guest.volumes.delete(id);
+  guest.volumeRoots.delete(id);
   world.log.record({ type: 'volume', vmid: guest.vmid, title: guest.title, volume: disk.volume, exists: false });
 }
 
@@ -69,12 +78,24 @@ export function freeDisk(process: SimProcess, guest: SimGuest, disk: SimGuestDis
 export function deleteGuestVolume(process: SimProcess, id: string): number {
   const { world, node } = process;
   const guest = world.guests.findIncludingDeleted(Number(/(?:vm|subvol)-(\d+)-[^/]+$/.exec(id)?.[1]));
-  const disk = guest && listOwnDisks(guest).find((one) => getVolumeId(one) === id);
+  const [storage = '', volume] = id.split(':');
+  const disk = guest && listOwnDisks(guest).find((one) => one.volume === volume && world.storages.isSamePool(one.storage, storage));
   if (guest === undefined || disk === undefined) return process.fail(0, `disk image '${id}' does not exist`);
   if (!world.storages.availableOn(disk.storage, node)) return process.fail(0, `storage '${disk.storage}' is not online`);
   if (world.storages.find(disk.storage)?.refusesDeletion === true) return process.fail(0, `unable to remove '${id}'`);
-  if (guest.mountedInBoot === node.bootId && guest.restoredVolumes.has(id)) return process.fail(0, `'${id}' contains a filesystem in use`);
+  if (guest.mountedInBoot === node.bootId && guest.restoredVolumes.has(getVolumeId(disk)))
+    return process.fail(0, `'${id}' contains a filesystem in use`);
   freeDisk(process, guest, disk);
   process.out(`Removed volume '${id}'`);
+  return 0;
+}
+
+/** The path follows from the volume ID, so the volume need not exist. */
+export function printVolumePath(process: SimProcess, id: string): number {
+  const [storage = '', volume = ''] = id.split(':');
+  const found = process.world.storages.find(storage);
+  if (found === undefined) return process.fail(255, `storage '${storage}' does not exist`);
+  if (volume.includes('/')) process.out(`${getStorageFolder(found.pool)}/images/${volume}`);
+  else process.out(`${volume.startsWith('subvol-') ? '' : found.type === 'zfspool' ? '/dev/zvol' : '/dev'}/${found.pool}/${volume}`);
   return 0;
 }

@@ -1,14 +1,15 @@
-/** Simulates `pvesm status`, `list`, `free` and `extractconfig` (recordings `pvesm-status` and `pvesm-list`). */
+/** Simulates `pvesm status`, `list`, `free`, `path` and `extractconfig` (recordings `pvesm-status` and `pvesm-list`). */
 import type { SimProcess } from '../../hosts/process.ts';
 import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
 import { printArchivedConfig } from '../guests/restore.ts';
 import { deleteStoredBackup } from './backup-volumes.ts';
-import { deleteGuestVolume } from './guest-volumes.ts';
+import { deleteGuestVolume, printVolumePath } from './guest-volumes.ts';
 
 export function simulatePvesm(process: SimProcess): number {
   const [, verb = '', storage = ''] = process.argv;
   if (verb === 'free')
     return failIfPmxcfsDown(process) ?? (/-disk-\d|-cloudinit/.test(storage) ? deleteGuestVolume : deleteStoredBackup)(process, storage);
+  if (verb === 'path') return failIfPmxcfsDown(process) ?? printVolumePath(process, storage);
   if (verb === 'extractconfig') return failIfPmxcfsDown(process) ?? printArchivedConfig(process, storage);
   if (verb !== 'status' && verb !== 'list') return process.fail(255, `ERROR: unknown command 'pvesm ${verb}'`);
   return failIfPmxcfsDown(process) ?? (verb === 'status' ? printStatus(process) : printDisks(process, storage));

@@ -50,7 +50,9 @@ export function simulateZfs(process: SimProcess): number {
 const snapshotCommands: Readonly<Record<string, SnapshotCommand | undefined>> = { destroy, release, rollback: rollBack };
 
 function findDataset({ world, node }: SimProcess, path: string): Dataset | undefined {
-  const found = listNodeVolumes(world, node, 'zfspool').find(({ storage, volume }) => path === `${storage}/${volume.name}`);
+  const found = listNodeVolumes(world, node, 'zfspool').find(
+    ({ storage, volume }) => path === `${world.storages.find(storage)?.pool}/${volume.name}`,
+  );
   return found && { ...found, path };
 }
 

@@ -314,6 +314,7 @@ const storageSchema = z.strictObject({
   'prune-backups': z.string().optional(),
   'max-protected-backups': z.number().int().min(0).optional(),
   'refuses-deletion': z.boolean().optional(),
+  'alias-of': z.string().optional(),
   server: z.string().optional(),
 });
 
