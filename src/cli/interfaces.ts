@@ -61,6 +61,8 @@ import type { NodeProbe } from '../engine/paused-runs/returned-node.ts';
 import type { MachineList } from '../engine/targets/machine-names.ts';
 import type { PatchingExplanation } from './actions/explain-patching.ts';
 import type { changeScheduleHolds, ScheduleHold } from '../model/holds-and-freezes/schedule-hold.ts';
+import type { SaveDeletion } from '../inventory/saves/delete-saves.ts';
+import type { ListedSave } from '../inventory/saves/list-saves.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback' | 'guestRollback'> {
@@ -383,6 +385,9 @@ export interface CliActions {
   readMachineRecords(): Promise<readonly MachineRecord[]>;
   /** Returns the records without the snapshots and backups that the cluster no longer has. */
   omitDeletedCopies(records: readonly MachineRecord[]): Promise<readonly MachineRecord[]>;
+  /** Lists the saves of one guest, or of all, that the cluster still has. */
+  listSaves(vmid?: number): Promise<readonly ListedSave[]>;
+  deleteSaves(vmid: number, names: readonly string[]): Promise<readonly SaveDeletion[] | 'busy'>;
   /** Reads the stored inventory. It is unknown if the file is missing or damaged. */
   readInventory(): Promise<QueryResult<Inventory>>;
   /**

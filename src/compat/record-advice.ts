@@ -8,6 +8,7 @@ import type { Fault, UnfinishedWork, UnverifiedTurn } from '../model/records/tur
 import { formatAdviceLine, toAdviceSteps } from '../model/text/advice-steps.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
+import { removeSaveDates } from './dated-saves.ts';
 
 /** A quotation follows a colon, or a parenthesis other than that of a guest's title. */
 const quotationPattern = /: |(?<!\b(?:vm|ct) \d+) \(/;
@@ -32,7 +33,7 @@ export function distrustOldAdvice(record: MachineRecord): MachineRecord {
   };
   const unverified = record.unverified?.map(distrust);
   return {
-    ...record,
+    ...removeSaveDates(record),
     ...omitUndefined({
       unverified,
       unfinished: record.unfinished?.map((work) => markRecurrence(distrust(work), unverified)),

@@ -11,6 +11,7 @@ import { listRollbackCopies } from '../model/records/rollback-snapshots.ts';
 import type { StateStore } from '../ports/store.ts';
 import { findGuestPatch, type GuestPatch } from '../report/history/guest-patches.ts';
 import type { RenderCache } from './render-cache.ts';
+import { summarizeSaves, type SaveSummary } from '../model/copies/saves.ts';
 
 export const maxShownPatches = 10;
 
@@ -20,6 +21,7 @@ export interface GuestHistory {
   /** The time of the newest snapshot or backup to which the guest can return. */
   readonly snapshotAtMs: number | undefined;
   readonly isBackup?: true;
+  readonly saves?: SaveSummary;
 }
 
 /** Returns `undefined` for any other machine. */
@@ -29,7 +31,8 @@ export async function readGuestHistory(store: StateStore, title: string, cache: 
   const record = findMachineRecord(await readMachineRecords(store), title);
   const patches = await cache('guest-patches', title, () => readLatestPatches(store, record?.guest ?? named));
   const copy = listRollbackCopies(record).at(-1);
-  return { patches, snapshotAtMs: copy?.atMs, ...(copy?.backup === undefined ? {} : { isBackup: true }) };
+  const [saves] = summarizeSaves(record === undefined ? [] : [record]);
+  return { patches, snapshotAtMs: copy?.atMs, ...(saves && { saves }), ...(copy?.backup === undefined ? {} : { isBackup: true }) };
 }
 
 async function readLatestPatches(store: StateStore, guest: GuestFingerprint): Promise<readonly GuestPatch[]> {

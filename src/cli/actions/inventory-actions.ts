@@ -29,6 +29,9 @@ import { updateExposureVerdicts } from '../../inventory/judge-exposure.ts';
 import { listStartedGuests } from '../../inventory/started-guests.ts';
 import { tryRead } from '../../stages/pve/discovery/try-read.ts';
 import { isRecent } from '../../model/inventory/status.ts';
+import { deleteSaves } from '../../inventory/saves/delete-saves.ts';
+import { listExistingSaves } from '../../inventory/saves/list-saves.ts';
+import { reviewSaves } from '../../inventory/saves/review-saves.ts';
 
 /** After a boot, the refresh that was missed has this long to catch up. */
 const bootGraceMs = 2 * 3_600_000;
@@ -44,6 +47,8 @@ export function createInventoryActions(
   | 'readInventory'
   | 'readMachineRecords'
   | 'omitDeletedCopies'
+  | 'listSaves'
+  | 'deleteSaves'
   | 'readOpenProblems'
   | 'reviewReceivers'
   | 'refreshInventory'
@@ -88,6 +93,7 @@ export function createInventoryActions(
     await recheckUpdatedMachines(runtime, cluster, inventory);
     await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
     await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
+    await reviewSaves(runtime, cluster);
     const previous = await readInventory(store);
     // The messages read the inventory, but must also go out if a full disk keeps it from being saved.
     const saved = await saveRefreshedInventory(runtime.ports, inventory).finally(() => {
@@ -112,6 +118,8 @@ export function createInventoryActions(
     readInventory: () => readInventory(store),
     readMachineRecords: () => readMachineRecords(store),
     omitDeletedCopies: (records) => omitDeletedCopies(records, runtime),
+    listSaves: (vmid) => listExistingSaves(runtime, vmid),
+    deleteSaves: (vmid, names) => deleteSaves(runtime, vmid, names, isServiceActive),
     readOpenProblems: () => readOpenProblems(store),
     reviewReceivers,
     acceptMachine: async (title) =>

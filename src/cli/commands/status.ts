@@ -24,6 +24,7 @@ import { markEndedDoubts } from '../../report/status/ended-doubts.ts';
 import { printShortStatus, printVerboseStatus } from '../output/status-text.ts';
 import { listSnapshotsLeftToOwner } from '../../model/copies/copy-text.ts';
 import { summarizeRun } from '../../notifications/plain/result.ts';
+import { summarizeSaves } from '../../model/copies/saves.ts';
 
 export function addStatusCommand(program: Command, session: CliSession): void {
   program
@@ -60,7 +61,10 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         schedules?.some((schedule) => isScheduleFailing(schedule, watched, clock.now())) === true;
       const getExitCode = (last?: RunState): ExitCode => (isFailing ? Exit.incomplete : getProblemExitCode(watched, last));
       if (lostDrain === undefined) session.exit = getExitCode();
+      const records = await actions.readMachineRecords();
+      const saves = summarizeSaves(records);
       const optionalFields = omitUndefined({
+        saves: saves.length === 0 ? undefined : saves,
         problems: problems.length === 0 ? undefined : problems,
         starting: isStarting || undefined,
         plannedHolds: allHolds.some(isPlannedHold) ? allHolds.filter(isPlannedHold) : undefined,
@@ -88,7 +92,8 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           lastStart,
           schedules: schedules ?? [],
           nextRun,
-          leftSnapshots: listSnapshotsLeftToOwner(await actions.readMachineRecords()),
+          leftSnapshots: listSnapshotsLeftToOwner(records),
+          saves,
           hasOnlyEndedFailures: newest !== undefined && hasRunFailures(newest) && getProblemExitCode(problems, newest) === Exit.ok,
         });
       if (state === undefined || (isStarting && isRunOver(state)))

@@ -21,6 +21,8 @@ const activityByAction = {
   surveySite: 'Inspecting Proxmox VE and its guests',
   suggestConfig: inspecting,
   devices: 'Reading the UniFi devices',
+  listSaves: 'Looking for the saves',
+  deleteSaves: 'Deleting the saves',
   metrics: inspecting,
   writeMetrics: inspecting,
   holds: 'Asking the nodes for their holds',

@@ -22,6 +22,7 @@ import { enableTimerCommand } from '../../config/schedule-checks.ts';
 import { formatParagraphs } from '../../report/terminal/paragraphs.ts';
 import { describeLastStart } from './last-start-paragraphs.ts';
 import { describePauseInStatus, isWaiting } from './pause-paragraphs.ts';
+import { adviseOnSaves, describeSaves, type SaveSummary } from '../../model/copies/saves.ts';
 
 export interface StatusFacts extends Omit<SiteStatus, 'notes' | 'pause'> {
   readonly service: QueryResult<boolean>;
@@ -30,6 +31,7 @@ export interface StatusFacts extends Omit<SiteStatus, 'notes' | 'pause'> {
   readonly schedules: readonly ScheduleStatus[];
   readonly nextRun: NextScheduledRun | undefined;
   readonly leftSnapshots: readonly LeftSnapshot[];
+  readonly saves: readonly SaveSummary[];
   readonly hasOnlyEndedFailures: boolean;
 }
 
@@ -80,6 +82,7 @@ function listCommonNotes(session: CliSession, facts: StatusFacts): readonly stri
     ...facts.leftSnapshots.flatMap((left) =>
       wrapText(rich`${describeLeftSnapshot(left)}. ${leftSnapshotAdvice}: ${left.removal}`, options.width),
     ),
+    ...facts.saves.flatMap((saves) => wrapText(rich`${describeSaves(saves)}. ${adviseOnSaves(saves)}`, options.width)),
   ];
 }
 

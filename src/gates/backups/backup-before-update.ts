@@ -2,7 +2,7 @@
 import { getMaxBackupAgeMs } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { ClusterState, StorageFacts } from '../../model/cluster/cluster-state.ts';
-import { isInBackup, type BackupMode, type BackupVolume } from '../../model/guests/backup.ts';
+import { isInBackup, isSaveBackup, type BackupMode, type BackupVolume } from '../../model/guests/backup.ts';
 import type { GuestConfig, GuestFacts, GuestKind, GuestVolume } from '../../model/guests/guest.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { PlannedBackup } from '../../model/plan/step.ts';
@@ -11,6 +11,7 @@ import { formatBytes } from '../../model/text/format.ts';
 import { createBackupChecker } from './recent-backup.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { adviseOnBlockingSaves } from '../../model/copies/saves.ts';
 
 /** These storages can snapshot every volume. */
 export const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd'];
@@ -117,9 +118,11 @@ export function findProtectionShortage(
 ): SkipReason | undefined {
   const count = existing.filter((backup) => backup.isProtected && backup.kind === kind).length;
   if (count < limit) return undefined;
+  const save = existing.find((backup) => backup.isProtected && isSaveBackup(backup));
+  const raise = rich`raise the limit: ${cmd`pvesm set ${posixQuote(storage)} --max-protected-backups ${count + 3}`}`;
   return {
     why: `storage ${storage} allows the guest no further protected backup, and an unprotected one would count in your retention`,
-    remedy: rich`raise the limit: ${cmd`pvesm set ${posixQuote(storage)} --max-protected-backups ${count + 3}`}`,
+    remedy: save === undefined ? raise : rich`${adviseOnBlockingSaves(save.vmid)}; or ${raise}`,
   };
 }
 

@@ -1,8 +1,8 @@
-/** Looks up the backups that open problems offer, because the administrator or their retention may have deleted them. */
+/** Looks up the backups that open problems offer, and those that are saves, because the administrator or their retention may have deleted them. */
 import type { Runtime } from '../../engine/context/runtime.ts';
-import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { ClusterState, StorageFacts } from '../../model/cluster/cluster-state.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import type { GuestCopy } from '../../model/records/guest-copy.ts';
+import { isSavedState, type GuestCopy } from '../../model/records/guest-copy.ts';
 import { listHeldCopies } from '../../model/copies/held-copies.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { listOpenProblems } from '../../model/records/open-problems.ts';
@@ -20,6 +20,12 @@ export async function findMissingBackups(
       const state = await findRecordedBackup(record, copy, cluster, runtime);
       if (copy.name !== undefined && state !== 'unknown') missing.set(copy.name, state !== 'intact');
     }
+  // Parts of a corrupt save can still be read.
+  for (const record of records)
+    for (const copy of (record.copies ?? []).filter(isSavedState)) {
+      const state = await findRecordedBackup(record, copy, cluster, runtime);
+      if (copy.name !== undefined && state !== 'unknown') missing.set(copy.name, state === 'gone');
+    }
   return missing;
 }
 
@@ -30,13 +36,17 @@ export async function findRecordedBackup(
   { ports }: Runtime,
 ): Promise<'intact' | 'corrupt' | 'gone' | 'unknown'> {
   if (name === undefined || backup === undefined || guest === undefined) return 'unknown';
-  const row = valueOrDefault(cluster.storages, []).find(
-    ({ storage, node, shared, available }) => available && storage === backup.storage && (shared || node === backup.node),
-  );
+  const row = findBackupStorageRow(backup, cluster);
   const listed = row && (await queryBackups({ node: row.node, vmid: guest.vmid }, row.storage, cluster, ports));
   if (listed?.known !== true) return 'unknown';
   const found = listed.value.find(({ volume }) => volume === name);
   return found === undefined ? 'gone' : found.isCorrupt === true ? 'corrupt' : 'intact';
+}
+
+export function findBackupStorageRow(backup: NonNullable<GuestCopy['backup']>, { storages }: ClusterState): StorageFacts | undefined {
+  return valueOrDefault(storages, []).find(
+    ({ storage, node, shared, available }) => available && storage === backup.storage && (shared || node === backup.node),
+  );
 }
 
 /** The copy stays in the record, because a folder whose disk is unplugged looks empty too. */

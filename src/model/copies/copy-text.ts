@@ -10,7 +10,7 @@ const purposes: Readonly<Record<ReasonToStay, string>> = {
   'not-own': 'which proxroll does not delete',
   rollback: 'which an unfinished rollback needs',
   damage: 'from before its open problem (kept until that is solved)',
-  'saved-state': 'with the data that a rollback has discarded',
+  'saved-state': 'with the data that a rollback has discarded (kept until you delete it)',
   'kept-snapshot': 'for taking its update back',
   failure: 'from before its failed update (kept until an update works)',
   owner: 'which snapshot: keep leaves to you (kept until you delete it)',

@@ -2,7 +2,7 @@
  * Decides for each of a guest's snapshots and backups whether it stays, why, and until when. Whatever deletes a copy, or says how long it
  * stays, reads this decision.
  */
-import { isOwnCopy, isSavedState, type GuestCopy } from '../records/guest-copy.ts';
+import { findExpiryMs, isOwnCopy, isSavedState, type GuestCopy } from '../records/guest-copy.ts';
 import { listUnpassedTurns, type MachineRecord } from '../records/machine-record.ts';
 import { listCopiesHeldForDamage, listHeldCopies } from './held-copies.ts';
 import { findCopyBeforeUnusedUpdate } from '../records/unused-updates.ts';
@@ -40,7 +40,7 @@ export type TurnEnd =
  * | `not-own`        | is not known to be proxroll's                                   | the administrator deletes it          |
  * | `rollback`       | is the source or the save of an unfinished rollback             | that has ended                        |
  * | `damage`         | is from before the first damage or doubt                        | the guest is repaired or accepted     |
- * | `saved-state`    | has what a rollback has discarded                               | its date                              |
+ * | `saved-state`    | has what a rollback has discarded                               | a person deletes it                   |
  * | `kept-snapshot`  | is from before an update that has passed                        | its date, or two more updates         |
  * | `failure`        | is from before the first failed update                          | an update works                       |
  * | `owner`          | is the newest snapshot of a bad update, with `snapshot: keep`   | the administrator deletes it          |
@@ -74,7 +74,7 @@ export type CopyVerdict = Fate & { readonly copy: GuestCopy };
 
 /** This many copies stay without a date, unless more are held. As many snapshots stay with one. */
 export const maxCopiesOfKind = 2;
-/** Beyond this, only the newest of the kept snapshots stays. */
+/** Beyond this, only the newest of the kept snapshots stays. Saves do not count. */
 const maxCopiesOfGuest = 4;
 const dayMs = 24 * 3_600_000;
 
@@ -89,12 +89,12 @@ export function decideCopies(record: MachineRecord, facts: CopyFacts): readonly 
     const rivals = isCorrupt(copy) ? record : intact;
     const isOfRun = copy.run === run && copy.backup === undefined && copy.retention === undefined;
     const isFirstUnused = turnEnd?.kind === 'passed' && turnEnd.awaitsRestart === true && findCopyBeforeUnusedUpdate(record) === undefined;
+    if (isSavedState(copy) && copy.state !== 'foreign') return stay(isUsedByRollback(copy, record, facts) ? 'rollback' : 'saved-state');
     if (!isOwnCopy(copy) && !(copy.state === 'unchecked' && copy.retention !== undefined)) return stay('not-own');
     if (isFirstUnused && copy.run === run && copy.backup === undefined) return stayForRestart(copy.atMs + turnEnd.keepDays * dayMs);
     if (isOfRun && turnEnd !== undefined) return decideAtTurnEnd(copy, turnEnd, facts);
     if (isUsedByRollback(copy, record, facts)) return stay('rollback');
     if (listCopiesHeldForDamage(rivals).includes(copy)) return stay('damage');
-    if (isSavedState(copy)) return stayUntil('saved-state', copy.retention?.untilMs ?? 0, facts);
     if (copy.retention !== undefined) return decideKeptSnapshot(copy, rivals, facts);
     return findReasonWithoutDate(copy, rivals, facts) ?? (isOfRun ? stay('turn') : go('needless'));
   };
@@ -138,17 +138,17 @@ function sortByAge(copies: readonly GuestCopy[], { run }: CopyFacts): readonly G
 }
 
 function getEndMs(copy: GuestCopy, { keepDays = Infinity }: CopyFacts): number {
-  return Math.min(copy.retention?.untilMs ?? Infinity, isSavedState(copy) ? Infinity : copy.atMs + keepDays * dayMs);
+  return Math.min(findExpiryMs(copy) ?? Infinity, copy.atMs + keepDays * dayMs);
 }
 
 /** The newest is the way back from the last update, so it never gives way to another copy. */
 function decideKeptSnapshot(copy: GuestCopy, record: MachineRecord, facts: CopyFacts): Fate {
   if (facts.isSnapshotInTheWay === true) return go('in-the-way');
   const held = listCopiesHeldForDamage(record);
-  const lasting = (record.copies ?? []).filter(
-    (other) => isOwnCopy(other) && (other.retention === undefined || held.includes(other) || facts.nowMs < getEndMs(other, facts)),
-  );
-  const kept = lasting.filter((other) => other.retention !== undefined && !isSavedState(other) && !held.includes(other));
+  const lasting = (record.copies ?? [])
+    .filter((other) => isOwnCopy(other) && !isSavedState(other))
+    .filter((other) => other.retention === undefined || held.includes(other) || facts.nowMs < getEndMs(other, facts));
+  const kept = lasting.filter((other) => other.retention !== undefined && !held.includes(other));
   if (facts.isPoolShort === true && (kept.length < 2 || sortByAge(kept, facts).at(-1) !== copy)) return go('in-the-way');
   if (findCopyBeforeUnusedUpdate(record) === copy) return stayForRestart(getEndMs(copy, facts));
   const excess = Math.max(kept.length - maxCopiesOfKind, lasting.length - maxCopiesOfGuest, 0);

@@ -38,6 +38,13 @@ export interface BackupVolume extends StoredBackup {
   readonly isCorrupt?: true;
 }
 
+export const saveNotesPrefix = 'before the rollback of proxroll run ';
+
+/** Returns true for a backup of what a rollback has discarded. */
+export function isSaveBackup({ notes = '' }: BackupVolume): boolean {
+  return notes.startsWith(saveNotesPrefix);
+}
+
 /** The newest backup of each guest on one storage. */
 export interface BackupListing {
   readonly storage: string;

@@ -16,9 +16,13 @@ const copyStates = ['unchecked', 'kept', 'unprotected', 'undeletable', 'unconfir
 
 /**
  * - `verified-update`: the snapshot from before an update that has passed. It gives way to whatever it would obstruct.
- * - `saved-state`: what a rollback has discarded. It is never a way back to before an update.
+ * - `saved-state`: what a rollback has discarded. It has no date, because only a person deletes it, and it is never a way back to before an
+ *   update.
  */
-const retentionSchema = z.object({ reason: z.enum(['verified-update', 'saved-state']), untilMs: z.number() });
+const retentionSchema = z.discriminatedUnion('reason', [
+  z.object({ reason: z.literal('verified-update'), untilMs: z.number() }),
+  z.object({ reason: z.literal('saved-state'), untilMs: z.number().optional() }),
+]);
 export type CopyRetention = Readonly<z.infer<typeof retentionSchema>>;
 
 export const savedStateLifetimeMs = 7 * 24 * 3_600_000;
@@ -31,7 +35,7 @@ export const guestCopySchema = z.object({
   /** It is missing for a snapshot. */
   backup: z.object({ storage: z.string(), node: z.string(), leftOut: z.array(z.string()).readonly() }).optional(),
   state: z.enum(copyStates),
-  /** Set if it stays for a fixed time. */
+  /** Set if it stays for a fixed time, or is a save. */
   retention: retentionSchema.optional(),
   /** How to go back to it. */
   advice: adviceSchema.optional(),
@@ -66,6 +70,11 @@ export function isOwnCopy({ state }: GuestCopy): boolean {
 
 export function isSavedState({ retention }: CopyCheck): boolean {
   return retention?.reason === 'saved-state';
+}
+
+/** Returns the date that ends the snapshot of a verified update. */
+export function findExpiryMs({ retention }: CopyCheck): number | undefined {
+  return retention?.reason === 'verified-update' ? retention.untilMs : undefined;
 }
 
 /** Returns true for a backup that proxroll may have made or protected, and that no retention may ever remove. */

@@ -193,10 +193,10 @@ function stateFailedRollback(turn: MachinePatchOutcome, state: RunState): Machin
   const saved = state.copyChecks?.find(({ subject, copy }) => subject === turn.node && copy.run === state.run && isSavedState(copy))?.copy;
   const facts = omitUndefined({
     failedRollback: judgeFailedRollback(turn.node, state),
-    savedUntilMs: saved?.retention?.untilMs,
+    isSaved: saved !== undefined || undefined,
     isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
   } as const);
-  const outcome = describeFailedRollback(facts, state.lastAtMs).map(toRemark);
+  const outcome = describeFailedRollback(facts).map(toRemark);
   return stateCauses(turn.node, 'important', 'notRolledBack', [...listRemainingCauses(turn), ...outcome]);
 }
 

@@ -46,7 +46,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
     facts.unusedUpdate && `the first suspect is ${facts.unusedUpdate.description}`,
     describeMissingFix(problem, nowMs),
     describeConsequence(problem, nowMs),
-    ...describeFailedRollback(facts, nowMs),
+    ...describeFailedRollback(facts),
   ].flatMap((text) => text || []);
   const advice = addRetryAdvice(chooseAdvice(problem, nowMs), problem).map((step) => endWaiting(step, problem, nowMs));
   return {
@@ -180,10 +180,10 @@ function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowM
 }
 
 function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: MachineProblem, nowMs: number): string | undefined {
-  const { code, rollback, savedUntilMs, isSavePartial, setback } = facts;
+  const { code, rollback, isSaved, isSavePartial, setback } = facts;
   const saved = isSavePartial === true ? 'only partly saved' : 'set aside';
   if (rollback !== undefined)
-    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${savedUntilMs === undefined ? 'lost' : saved}`;
+    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? saved : 'lost'}`;
   if (isUnconfirmed === true) return setback ?? 'it has not been checked since, so see whether it works';
   if (setback === undefined && facts.wasVerified === true && facts.isUnverified !== true) return 'it passed its verification afterwards';
   const isInCause = (code === 'rejoin.deadline' && facts.failedRollback === undefined) || facts.state === 'failed-later';
@@ -192,7 +192,7 @@ function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: Mach
 }
 
 /** Says how a rollback that a person has asked for has left the guest, as far as that is known. */
-export function describeFailedRollback({ failedRollback, savedUntilMs, isSavePartial }: ProblemFacts, nowMs: number): readonly string[] {
+export function describeFailedRollback({ failedRollback, isSaved, isSavePartial }: ProblemFacts): readonly string[] {
   if (failedRollback === undefined) return [];
   const starts = {
     'started-unchanged': ['it was started again with its present data'],
@@ -200,10 +200,7 @@ export function describeFailedRollback({ failedRollback, savedUntilMs, isSavePar
     unknown: [],
   };
   const saved = isSavePartial === true ? 'partly saved' : 'saved';
-  return [
-    ...starts[failedRollback],
-    ...(savedUntilMs === undefined ? [] : [`its state from before the attempt is ${saved} until ${formatPastTime(savedUntilMs, nowMs)}`]),
-  ];
+  return [...starts[failedRollback], ...(isSaved === true ? [`its state from before the attempt is ${saved}`] : [])];
 }
 
 export function formatDetailsCommand({ machine, vmid }: MachineProblem): string {
@@ -214,11 +211,10 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   const { vmid, kind, steps, facts = {} } = problem;
   const showAll = formatDetailsCommand(problem);
   if (worksAfterRollback(problem) && facts.setback === undefined) {
-    const keptUntil = facts.savedUntilMs === undefined ? undefined : formatPastTime(facts.savedUntilMs, nowMs);
     const retrieval =
-      keptUntil === undefined
-        ? []
-        : [{ text: `data written in that time is kept until ${keptUntil}. If you miss any, see`, command: showAll }];
+      facts.isSaved === true
+        ? [{ text: 'data written in that time is kept until you delete it. If you miss any, see', command: `proxroll saves ${vmid}` }]
+        : [];
     const details = retrieval.length > 0 ? retrieval : [{ text: 'for the details, run', command: showAll }];
     if ((facts.rollback?.updateCount ?? 0) < 2)
       return facts.missingFix === undefined ? [{ text: describeLeftOutUpdate(facts) }, ...details] : retrieval;

@@ -22,12 +22,12 @@ const kept = (name: string, days = 3, state: GuestCopy['state'] = 'kept'): Guest
   ...plain(name, state),
   retention: { reason: 'verified-update', untilMs: days * dayMs },
 });
-const saved = (name: string): GuestCopy => ({ ...plain(name), retention: { reason: 'saved-state', untilMs: 7 * dayMs } });
+const saved = (name: string): GuestCopy => ({ ...plain(name), retention: { reason: 'saved-state' } });
 const joinNames = (copies: readonly GuestCopy[]): string => copies.map(({ name }) => name).join(' ');
 
-test('only its own and unchecked copies with a retention are timed, and a saved state is no kept snapshot', () => {
+test('only its own and unchecked copies with a retention are timed, and a save is neither timed nor a kept snapshot', () => {
   const copies = [plain('a'), kept('b'), kept('c', 3, 'unchecked'), kept('d', 3, 'foreign'), kept('e', 3, 'unconfirmed'), saved('f')];
-  assert.equal(joinNames(listTimedCopies({ title, copies })), 'b c f');
+  assert.equal(joinNames(listTimedCopies({ title, copies })), 'b c');
   assert.equal(joinNames(listKeptSnapshots({ title, copies })), 'b c');
   assert.deepEqual(listExpiredCopies({ title }, 0, 3), []);
 });
@@ -45,16 +45,16 @@ for (const [what, copies, nowMs, keepDays, expected] of [
   ['just before its end', [kept('a')], 3 * dayMs - 1, 3, ''],
   ['at its end, although the setting was raised', [kept('a')], 3 * dayMs, 9, 'a'],
   ['after the setting was lowered', [kept('a'), saved('b')], dayMs, 1, 'a'],
-  ['after a week', [saved('a')], 7 * dayMs, 3, 'a'],
+  ['a year after a save', [saved('a')], 365 * dayMs, 3, ''],
   ['with three kept snapshots', [kept('a'), kept('b'), kept('c')], dayMs, 3, 'a'],
   ['with three kept snapshots of which one is due', [kept('a'), kept('b', 1), kept('c')], dayMs, 3, 'b'],
   ['with four saved states', [saved('a'), saved('b'), saved('c'), saved('d'), kept('e')], dayMs, 3, ''],
-  ['with four saved states and two snapshots', [saved('a'), kept('b'), saved('c'), saved('d'), saved('e'), kept('f')], dayMs, 3, 'b'],
-  ['with five copies', [plain('a'), plain('b'), saved('c'), kept('d'), kept('e')], dayMs, 3, 'd'],
-  ['with five copies of which one is due', [plain('a'), plain('b'), saved('c'), kept('d'), kept('e', 1)], dayMs, 3, 'e'],
+  ['with four saved states and two snapshots', [saved('a'), kept('b'), saved('c'), saved('d'), saved('e'), kept('f')], dayMs, 3, ''],
+  ['with five copies', [plain('a'), plain('b'), plain('c'), kept('d'), kept('e')], dayMs, 3, 'd'],
+  ['with five copies of which one is due', [plain('a'), plain('b'), plain('c'), kept('d'), kept('e', 1)], dayMs, 3, 'e'],
   [
     "with five copies of which one is the administrator's",
-    [plain('a', 'foreign'), plain('b'), saved('c'), kept('d'), kept('e')],
+    [plain('a', 'foreign'), plain('b'), plain('c'), kept('d'), kept('e')],
     dayMs,
     3,
     '',
@@ -161,7 +161,7 @@ const restored = [
 
 test('an unfinished rollback keeps its source and its save, whatever their dates and the room', () => {
   const [rollbacks, nowMs] = [[{ run: 'save', copy: 'source' }], 30 * dayMs];
-  assert.equal(listReasons(restored, { nowMs }), 'needless newest expired');
+  assert.equal(listReasons(restored, { nowMs }), 'needless newest saved-state');
   assert.equal(listReasons(restored, { nowMs, rollbacks }), 'rollback newest rollback');
   assert.equal(listReasons([kept('source')], { nowMs, rollbacks, isSnapshotInTheWay: true }), 'rollback');
 });
@@ -170,13 +170,24 @@ test('the save of a failed restore stays until the guest works, unlike that of a
   const failed = (verdict: 'broken' | 'passed') => ({ unverified: [{ ...buildUnverifiedTurn(verdict, 'source'), run: 'save' }] });
   const facts = { nowMs: 30 * dayMs };
   assert.equal(listReasons(restored, facts, failed('broken')), 'damage newest rollback');
-  assert.equal(listReasons(restored, facts, failed('passed')), 'repair newest expired');
-  assert.equal(listReasons([plain('source'), saved('save')], facts, failed('broken')), 'damage expired');
+  assert.equal(listReasons(restored, facts, failed('passed')), 'repair newest saved-state');
+  assert.equal(listReasons([plain('source'), saved('save')], facts, failed('broken')), 'damage saved-state');
 });
 
 test('neither a saved state nor the backup before a failure makes room for the next backup', () => {
   const record = { title, copies: restored, unfinished: [buildFailedCommand('source')] };
   assert.deepEqual(decideCopies(record, { nowMs: dayMs }).map(givesWayToNextBackup), [false, true, false]);
+});
+
+test('a save stays whatever its state, its age and the room', () => {
+  const states = fc.constantFrom('unchecked', 'kept', 'unprotected', 'undeletable', 'unconfirmed' as const);
+  assertProperty(
+    fc.property(states, fc.nat(1000), fc.boolean(), fc.boolean(), (state, days, isBackup, isInTheWay) => {
+      const copies = [{ ...saved('save'), state, isObsolete: true, ...(isBackup ? { backup } : {}) } as const, plain('a'), kept('b')];
+      const facts = { nowMs: days * dayMs, keepDays: 0, isPoolShort: true, isSnapshotInTheWay: isInTheWay, corruptBackups: ['save'] };
+      assert.deepEqual(decideCopies({ title, copies }, facts)[0], { stays: true, reason: 'saved-state', copy: copies[0] });
+    }),
+  );
 });
 
 test('no older copies end the newest kept snapshot before its date', () => {

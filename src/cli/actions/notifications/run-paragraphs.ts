@@ -10,7 +10,10 @@ import type { MachineProblem } from '../../../model/records/open-problems.ts';
 import { describeEarlierPauses, describePausedRunWithFailures } from '../../output/pause-paragraphs.ts';
 import { describeResult, isReported } from '../../../notifications/plain/result.ts';
 import type { AlarmLog } from './alarm-log.ts';
-import { readWeekSummary } from './week-summary.ts';
+import { isWeeklyResult, readWeekSummary } from './week-summary.ts';
+import { readMachineRecords } from '../../../engine/records/record-store.ts';
+import { adviseOnSaves, describeSaves, summarizeSaves } from '../../../model/copies/saves.ts';
+import { buildParagraph } from '../../../notifications/plain/sentences.ts';
 
 export function addPauseParagraphs(message: NotificationMessage, state: RunState): NotificationMessage {
   return message.kind === 'paused' ? { ...message, plain: describePausedRunWithFailures(state, message.atMs) } : message;
@@ -27,17 +30,28 @@ export async function addResultParagraphs(
   const otherRuns = runtime === undefined ? [] : await describeOtherRuns(runtime, state);
   const result = describeResult(state, problems, otherRuns);
   const week = runtime && (await readWeekSummary(runtime, state, problems.length + otherRuns.length === 0));
+  const saves = runtime !== undefined && isWeeklyResult(state, runtime) ? await describeAllSaves(runtime) : [];
   const howTo = findHowTo(problems.filter(({ run }) => run === state.run)) ?? findHowTo(problems.filter(isUnansweredDamage));
   return {
     ...message,
     ...omitUndefined({ howTo }),
-    plain: week === undefined ? result : [...result, { level: 'success', headline: week.replace(/\.$/, '') }],
+    plain: [...result, ...(week === undefined ? [] : [{ level: 'success', headline: week.replace(/\.$/, '') } as const]), ...saves],
   };
 }
 
 /** A result begins with such a problem, unless the run has one of its own. */
 function isUnansweredDamage(problem: MachineProblem): boolean {
   return problem.kind === 'damage' && isReported(problem);
+}
+
+async function describeAllSaves({ ports }: Runtime): Promise<readonly Paragraph[]> {
+  try {
+    return summarizeSaves(await readMachineRecords(ports.store)).map((saves) =>
+      buildParagraph('minor', describeSaves(saves), [], adviseOnSaves(saves)),
+    );
+  } catch (error) {
+    return [{ level: 'minor', headline: `The list of saves could not be read (${String(error)})` }];
+  }
 }
 
 async function describeOtherRuns({ ports }: Runtime, state: RunState): Promise<readonly Paragraph[]> {

@@ -9,12 +9,17 @@ import { summarizeWeek } from '../../../report/history/week-summary.ts';
 
 const weekMs = 7 * 86_400_000;
 
+function isRoutine(run: RunState, { config }: Runtime): boolean {
+  return run.trigger === 'timer' && startsMoreThanWeekly(findSchedule(config, getScheduleName(run))?.times ?? []);
+}
+
+export function isWeeklyResult(state: RunState, runtime: Runtime): boolean {
+  return state.trigger === 'timer' && !isRoutine(state, runtime);
+}
+
 /** This never rejects, because the result must go out anyway. */
 export async function readWeekSummary(runtime: Runtime | undefined, state: RunState, isAllSolved: boolean): Promise<string | undefined> {
-  if (runtime === undefined || state.trigger !== 'timer') return undefined;
-  const isRoutine = (run: RunState): boolean =>
-    run.trigger === 'timer' && startsMoreThanWeekly(findSchedule(runtime.config, getScheduleName(run))?.times ?? []);
-  if (isRoutine(state)) return undefined;
+  if (runtime === undefined || !isWeeklyResult(state, runtime)) return undefined;
   const { store } = runtime.ports;
   try {
     const week: RunState[] = [];
@@ -23,7 +28,7 @@ export async function readWeekSummary(runtime: Runtime | undefined, state: RunSt
       const stored = await readRun(store, run);
       if (stored.readable) week.push(stored.state);
     }
-    return summarizeWeek(week, isRoutine, isAllSolved);
+    return summarizeWeek(week, (run) => isRoutine(run, runtime), isAllSolved);
   } catch (error) {
     return `The runs of the last 7 days could not be read (${String(error)}).`;
   }

@@ -11,7 +11,7 @@ import {
   predictBackup,
 } from '../../../gates/backups/backup-before-update.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { BackupVolume } from '../../../model/guests/backup.ts';
+import { isSaveBackup, type BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { InspectedSystem } from '../../../model/plan/planning-record.ts';
@@ -68,14 +68,14 @@ export async function planBackup(
   const existing = await queryBackups(guest, storage, cluster, ports);
   if (!existing.known) return unreadable(existing.why);
   if (await hasRecentBackup(guest, existing.value, cluster, runtime)) return backup;
-  // The step can make room by deleting proxroll's own backup.
-  const foreign = existing.value.filter((volume) => findOwningRun(volume) === undefined);
+  // The step can make room by deleting proxroll's own backup, unless that is a save.
+  const lasting = existing.value.filter((volume) => findOwningRun(volume) === undefined || isSaveBackup(volume));
   const { shortage } = await findBackupRoom(
     { guest, row, purpose: 'update', existing: existing.value, hasTemporaryCopy },
     cluster,
     runtime,
   );
-  return shortage ?? findProtectionShortage(row, guest.kind, foreign) ?? backup;
+  return shortage ?? findProtectionShortage(row, guest.kind, lasting) ?? backup;
 }
 
 /** Predicts whether the guest's turn can do without a new backup. */

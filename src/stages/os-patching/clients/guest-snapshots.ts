@@ -114,7 +114,7 @@ export function findRunOfSnapshot(name: string): string | undefined {
 export function takeSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
   // Proxmox VE shows the description beside its own Rollback button, which saves nothing.
   const description = isSavedSnapshotName(name)
-    ? 'What a rollback by proxroll has discarded. For details, run: proxroll changes'
+    ? `What a rollback by proxroll has discarded. It stays until you delete it. For details, run: proxroll saves ${vmid}`
     : `From before an update. To take that back, run: proxroll rollback ${vmid} --snapshot ${name}`;
   return [getGuestCliTool(kind), 'snapshot', `${vmid}`, assertNotCliOption(name), '--description', description];
 }

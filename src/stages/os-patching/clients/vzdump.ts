@@ -2,13 +2,13 @@
 import { assertNotCliOption, commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../../../clients/core/command.ts';
 import { optionalFileQuery, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/systemd/unit-names.ts';
-import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
+import { isSaveBackup, saveNotesPrefix, type BackupMode, type BackupVolume } from '../../../model/guests/backup.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
-const notesPrefixes = { update: 'before the updates of proxroll run ', 'saved-state': 'before the rollback of proxroll run ' } as const;
+const notesPrefixes = { update: 'before the updates of proxroll run ', 'saved-state': saveNotesPrefix } as const;
 type BackupPurpose = keyof typeof notesPrefixes;
 
 /** Release 0.6.0 wrote no suffix and set no protection. */
@@ -21,7 +21,8 @@ function formatNotes(run: string, purpose: BackupPurpose): string {
 /**
  * These options override what `/etc/vzdump.conf` could turn against the user. Without `keep-all`, vzdump would apply the storage's retention,
  * and this backup could push out an older one. The administrator's own job would do the same, but it ignores protected backups.
- * `--lockwait` only matters if another backup starts at the same moment.
+ * `--lockwait` only matters if another backup starts at the same moment. A save also has a container's `/tmp` and `/var/tmp`, which vzdump
+ * otherwise leaves out.
  */
 export function vzdumpArgv(vmid: number, storage: string, mode: BackupMode, run: string, purpose: BackupPurpose = 'update'): Argv {
   return [
@@ -29,6 +30,7 @@ export function vzdumpArgv(vmid: number, storage: string, mode: BackupMode, run:
     `${vmid}`,
     ...['--storage', assertNotCliOption(storage), '--mode', mode, '--compress', 'zstd', '--prune-backups', 'keep-all=1'],
     ...['--protected', '1', '--lockwait', '5', '--notes-template', formatNotes(run, purpose)],
+    ...(purpose === 'saved-state' ? ['--stdexcludes', '0'] : []),
   ];
 }
 
@@ -41,7 +43,7 @@ export function findRunInBackupNotes({ notes = '' }: BackupVolume): string | und
 
 /** What a rollback has saved is the broken guest, and so protects no later update. */
 export function omitSavedStates(backups: readonly BackupVolume[]): readonly BackupVolume[] {
-  return backups.filter(({ notes = '' }) => !notes.startsWith(notesPrefixes['saved-state']));
+  return backups.filter((backup) => !isSaveBackup(backup));
 }
 
 /** Like `findRunInBackupNotes`, but a backup of release 0.6.0 belongs to the administrator once they have protected it. */

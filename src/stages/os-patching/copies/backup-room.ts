@@ -12,7 +12,7 @@ import { readLatestAndUnfinishedRuns } from '../../../engine/stored-runs/stored-
 import { findBackupSpaceShortage } from '../../../gates/backups/backup-before-update.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import { decideCopies, givesWayToNextBackup, givesWayToOtherUpdate } from '../../../model/copies/decide-copies.ts';
-import type { BackupVolume } from '../../../model/guests/backup.ts';
+import { isSaveBackup, type BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -25,6 +25,7 @@ import { createRootCheck } from '../storage/backup-size.ts';
 import { findGuest } from '../storage/read-pools.ts';
 import type { CopyPurpose } from './backup-facts.ts';
 import { listGuestsInTurn, mayDeleteCopiesOf } from './expire-copies.ts';
+import { formatSaveDeletion } from '../../../model/copies/saves.ts';
 
 type PlanRuntime = Pick<Runtime, 'ports' | 'config'>;
 
@@ -68,6 +69,13 @@ export async function findBackupRoom(request: BackupRequest, cluster: ClusterSta
   const last = spare.findIndex((_, index) => findShortage(spare.slice(0, index + 1)) === undefined);
   if (last !== -1) return { toDelete: spare.slice(0, last + 1) };
   if (own.length === 0) return { shortage, toDelete: [] };
+  const saves = own.filter(isSaveBackup);
+  if (saves.length > 0) {
+    const [vmid = 0, ...others] = new Set(saves.map((save) => save.vmid));
+    const advice = others.length === 0 ? rich`To delete them: ${formatSaveDeletion(vmid)}` : rich`To list them: ${cmd`proxroll saves`}`;
+    const remedy = rich`${shortage.remedy ?? ''}. The saves of rollbacks take ${formatBytes(sumBytes(saves))} there. ${advice}`;
+    return { shortage: { ...shortage, remedy }, toDelete: [] };
+  }
   const remedy = rich`${shortage.remedy ?? ''}. proxroll's own backups take ${formatBytes(sumBytes(own))} there. To list them: ${cmd`proxroll changes`}`;
   return { shortage: { ...shortage, remedy }, toDelete: [] };
 }

@@ -140,10 +140,21 @@ export class CopyTracker {
     await this.context.record({ type: 'copy.checked', subject: this.#before.title, copy: check });
   }
 
+  /** Adopts a saved snapshot that the record has lost. Its time is unknown, so it gets the present one. */
+  async recordFoundSave(run: string, name: string): Promise<void> {
+    if (await this.#isRunUnfinished(run)) return;
+    const atMs = this.context.runtime.ports.clock.now();
+    await this.record({ run, name, atMs, state: 'kept', retention: { reason: 'saved-state' } }, 'kept');
+  }
+
+  async #isRunUnfinished(run: string): Promise<boolean> {
+    const stored = await readRun(this.context.runtime.ports.store, run);
+    return stored.readable && !isRunOver(stored.state);
+  }
+
   /** The copy of a run that waits for its window reaches the record when the guest's turn ends. */
   async recordUnconfirmed(copy: CopyCheck, remedy: RichText): Promise<void> {
-    const stored = await readRun(this.context.runtime.ports.store, copy.run);
-    if (stored.readable && !isRunOver(stored.state)) return;
+    if (await this.#isRunUnfinished(copy.run)) return;
     await this.record(copy, 'unconfirmed', { what: "stays, because this node's history does not show that it may be deleted", remedy });
   }
 

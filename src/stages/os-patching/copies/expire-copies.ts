@@ -15,7 +15,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { HealthProblem } from '../../../model/health/health.ts';
 import { wouldSnapshotPreventMigration } from '../../../model/migration/local-disks.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { isSameCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
+import { findExpiryMs, isSameCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import { listTimedCopies } from '../../../model/copies/decide-copies.ts';
 import { isIntervention, readStoredPurpose } from '../../../model/run/purpose.ts';
 import { createSemaphore } from '../../../ports/semaphore.ts';
@@ -25,6 +25,7 @@ import { findGuest, listGuestStorages, type GuestStorage } from '../storage/read
 import { CopyTracker } from './copy-tracker.ts';
 import { isStorageRunningShort } from './keep-obstacles.ts';
 import { pruneCopies } from './prune-copies.ts';
+import { listSaves } from '../../../model/copies/saves.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -94,10 +95,10 @@ async function trackIdleGuests(
   context: RunContext,
   { unhealthy, asking }: { readonly unhealthy?: readonly HealthProblem[]; readonly asking?: string } = {},
 ): Promise<readonly TrackedGuest[]> {
-  const fresh = new Set(context.state().copyChecks?.flatMap(({ subject, copy }) => (copy.retention === undefined ? [] : subject)));
+  const fresh = new Set(context.state().copyChecks?.flatMap(({ subject, copy }) => (findExpiryMs(copy) === undefined ? [] : subject)));
   const records = (await readRecordsBeforeRun(context)).filter(
     (record) =>
-      record.isGone !== true && (fresh.has(record.title) || record.copies?.some(({ retention }) => retention !== undefined) === true),
+      record.isGone !== true && (fresh.has(record.title) || record.copies?.some((copy) => findExpiryMs(copy) !== undefined) === true),
   );
   if (records.length === 0) return [];
   const busy = (await listGuestsInTurn(context.runtime.ports.store, context.state())).filter((title) => title !== asking);
@@ -132,7 +133,7 @@ export async function releaseSnapshotsBeforePlanning(context: RunContext): Promi
     await waitForFreedSpace(context);
     await context.refreshClusterState();
   };
-  if ((await readMachineRecords(ports.store)).some((record) => listTimedCopies(record).length > 0))
+  if ((await readMachineRecords(ports.store)).some((record) => listTimedCopies(record).length + listSaves(record).length > 0))
     await withStoreLock(ports, copyExpiryLock, release, () => undefined);
 }
 

@@ -4,7 +4,7 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { catchTransientError } from '../../../engine/errors/transient-errors.ts';
 import { createGuestCreationLookup } from '../../../gates/backups/recent-backup.ts';
-import type { BackupVolume } from '../../../model/guests/backup.ts';
+import { isSaveBackup, type BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { isSavedState, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
@@ -52,8 +52,12 @@ export async function identifyBackups(
     // Release 0.7.0 dropped a corrupt backup from the record, but the journal of its run still names it.
     const dropped = known === undefined && listed.isCorrupt === true ? await tracker.readCopyOfRun(run) : undefined;
     const proof = expected.concat(dropped ?? []).find((copy) => copy.run === run && ((copy.name ?? name) === name || run === currentRun));
-    const copy: GuestCopy = { run, name, atMs, state: 'unchecked', backup: { leftOut: [], ...proof?.backup, storage, node } };
-    if (proof !== undefined && proof.state !== 'unconfirmed' && atMs >= createdAtMs && tracker.isHistoryComplete(copy)) {
+    const backup = { leftOut: [], ...proof?.backup, storage, node };
+    const copy: GuestCopy = { run, name, atMs, state: 'unchecked', backup };
+    // Only a person deletes a save, so a gap in the guest's history does not matter.
+    if (proof !== undefined && proof.state !== 'unconfirmed' && isSaveBackup(listed)) {
+      if (known?.problem === undefined) await tracker.record({ ...copy, retention: { reason: 'saved-state' } }, 'kept');
+    } else if (proof !== undefined && proof.state !== 'unconfirmed' && atMs >= createdAtMs && tracker.isHistoryComplete(copy)) {
       if (known?.problem === undefined) await tracker.record(copy, 'kept');
     } else if (known !== undefined || (atMs >= createdAtMs && !(await isOfDestroyedGuest(name, tracker))))
       await tracker.recordUnconfirmed(copy, rich`edit its notes to keep it, or delete it on ${node}: ${formatBackupRemoval(node, name)}`);

@@ -7,7 +7,7 @@ import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.
 import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import type { GuestCopy } from '../../../model/records/guest-copy.ts';
+import { findExpiryMs, isSavedSnapshotName, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import type { Argv } from '../../../ports/shell.ts';
 import { readSystemdJobState, removeSystemdJob, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import {
@@ -42,6 +42,11 @@ export async function identifySnapshots(tracker: CopyTracker, { hostShell, guest
   for (const name of names) {
     const [run, known] = [findRunOfSnapshot(name), expected.find((copy) => copy.name === name)];
     if (run === undefined || (known !== undefined && tracker.isHistoryComplete(known))) continue;
+    // Only a person deletes a save, so it needs no proof. The current run's may be unfinished.
+    if (isSavedSnapshotName(name)) {
+      if (known === undefined) await tracker.recordFoundSave(run, name);
+      continue;
+    }
     const command = formatSnapshotRemovalCommands(guest, name, { kind: 'none' });
     const remedy = rich`when you no longer need it, delete it on ${hostShell.host.name}: ${command}`;
     await tracker.recordUnconfirmed(known ?? { run, name, atMs: 0, state: 'unchecked' }, remedy);
@@ -89,7 +94,7 @@ export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, t
   const mayWait =
     wasDeletionRefusedForNow(log) &&
     isOnlySnapshot &&
-    context.runtime.ports.clock.now() - (copy.retention?.untilMs ?? copy.atMs) < maxQuietRefusalAgeMs;
+    context.runtime.ports.clock.now() - (findExpiryMs(copy) ?? copy.atMs) < maxQuietRefusalAgeMs;
   if (leftovers.kind === 'none' && (isLocked || mayWait || isSnapshotKeptForTpm(log))) return;
   await tracker.record(copy, 'undeletable', {
     what: `could not be deleted: ${job.kind === 'failed' ? job.cause : "see the guest's task log in Proxmox VE"}`,

@@ -1,6 +1,6 @@
 /** Says how to read what a rollback has saved. The commands work on a further copy, and never touch the guest or the saved state. */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { isInBackup } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -14,7 +14,11 @@ import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-tex
 import { formatContainerRestore } from '../backup/restore-advice.ts';
 import { vmConnectionKeysQuery } from '../clients/vm-connections.ts';
 import { describeCopyRoom } from '../storage/copy-room.ts';
-import { findGuest, getVolumeName, listGuestStorages, readPoolName } from '../storage/read-pools.ts';
+import { findGuest, getVolumeName, listGuestStorages, readPoolName, type GuestStorage } from '../storage/read-pools.ts';
+import type { HostShell } from '../../../clients/core/command.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getSaveKind } from '../../../model/copies/saves.ts';
+import type { Shell } from '../../../ports/shell.ts';
 
 export function findSavedState(title: string, { run, copyChecks = [] }: RunState): CopyCheck | undefined {
   return copyChecks.find(({ subject, copy }) => subject === title && copy.run === run && isSavedState(copy))?.copy;
@@ -29,43 +33,80 @@ interface Retrieval {
   readonly cleanUpReason?: string;
 }
 
+/** What the commands are derived from. No journal is needed, so they can be printed as long as the save exists. */
+export interface RetrievalSite {
+  readonly cluster: ClusterState;
+  readonly shell: Shell;
+}
+
+/** `facts` is missing once the guest has been destroyed. */
+export interface SavedGuest extends Pick<GuestFacts, 'kind' | 'vmid' | 'node'> {
+  readonly facts: GuestFacts | undefined;
+}
+
 export async function listSavedStateNotes(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
-  const [saved, known] = [findSavedState(step.node, context.state()), findGuest(context.getClusterState(), step.guest?.vmid)];
+  const cluster = context.getClusterState();
+  const [saved, known] = [findSavedState(step.node, context.state()), findGuest(cluster, step.guest?.vmid)];
   if (saved?.name === undefined || known === undefined) return [];
   const { name, backup } = saved;
-  const guest = { ...known, node: backup?.node ?? context.hosts.get(step.node).through?.node.name ?? known.node };
-  const {
-    purpose,
-    isThin,
-    commands,
-    cleanUp,
-    cleanUpReason = '',
-  } = await (guest.kind === 'qemu' ? planVmRetrieval : planContainerRetrieval)(guest, name, backup !== undefined, context);
+  const facts = { ...known, node: backup?.node ?? context.hosts.get(step.node).through?.node.name ?? known.node };
+  const site = { cluster, shell: context.runtime.ports.shell };
+  const { retrieval, cleanUp } = await adviseOnRetrieval({ ...saved, name }, { ...facts, facts }, site);
   const lacks = backup === undefined || backup.leftOut.length === 0 ? '' : `, without ${formatShortList(backup.leftOut)}`;
-  const room = isThin === true ? '' : `${describeCopyRoom(guest, context.getClusterState())}; `;
   const note = { code: 'copy.kept', copy: name } as const;
   return [
-    {
-      ...note,
-      headline: `${describeCopy(saved)} keeps its state from before the rollback for a week${lacks}`,
-      advice: rich`${room}${purpose}, run on ${guest.node}: ${joinText(commands, '; ')}`,
-    },
-    { ...note, headline: '', advice: rich`when you have what you need${cleanUpReason}: ${joinText(cleanUp, '; ')}` },
+    { ...note, headline: `${describeCopy(saved)} keeps its state from before the rollback until you delete it${lacks}`, advice: retrieval },
+    { ...note, headline: '', advice: cleanUp },
   ];
 }
 
+/** `cleanUp` removes what `retrieval` has made, and leaves the save. */
+export async function adviseOnRetrieval(
+  save: NamedSave,
+  guest: SavedGuest,
+  site: RetrievalSite,
+): Promise<{ readonly retrieval: RichText; readonly cleanUp: RichText }> {
+  const { purpose, isThin, commands, cleanUp, cleanUpReason = '' } = await planRetrieval(save, guest, site);
+  const room = isThin === true ? '' : `${describeCopyRoom(guest.facts, site.cluster)}; `;
+  return {
+    retrieval: rich`${room}${purpose}, run on ${save.backup?.node ?? guest.node}: ${joinText(commands, '; ')}`,
+    cleanUp: rich`when you have what you need${cleanUpReason}: ${joinText(cleanUp, '; ')}`,
+  };
+}
+
+type NamedSave = CopyCheck & { readonly name: string };
+
+function planRetrieval(save: NamedSave, guest: SavedGuest, site: RetrievalSite): Promise<Retrieval> {
+  const planCopy = guest.kind === 'qemu' ? planVmRetrieval : planContainerRetrieval;
+  switch (getSaveKind(save)) {
+    case 'snapshot':
+      return planCopy(guest, save.name, false, site);
+    case 'backup':
+      return planCopy(guest, save.name, true, site);
+  }
+}
+
+function getOwnShell({ cluster, shell }: RetrievalSite): HostShell {
+  return { shell, host: { name: cluster.ownNode, own: true } };
+}
+
+function listStorages({ facts }: SavedGuest, { cluster, shell }: RetrievalSite): readonly GuestStorage[] {
+  return facts === undefined ? [] : listGuestStorages(facts, cluster, shell);
+}
+
 /** A VM's disks can hold anything, so only the VM itself can be relied on to read them. */
-async function planVmRetrieval(guest: GuestFacts, name: string, isBackup: boolean, context: RunContext): Promise<Retrieval> {
-  const [{ vmid, node }, storages] = [guest, listGuestStorages(guest, context.getClusterState(), context.runtime.ports.shell)];
+async function planVmRetrieval(guest: SavedGuest, name: string, isBackup: boolean, site: RetrievalSite): Promise<Retrieval> {
+  const [{ vmid, facts }, storages] = [guest, listStorages(guest, site)];
   // Ceph has linked clones too, but they would keep the snapshot from being deleted. Source: `clone_image` of both plugins in pve-storage.
   const isThin = !isBackup && storages.length > 0 && storages.every(({ row }) => row?.plugin === 'lvmthin');
-  const keys = await tryQuery(getLocalShell(context), vmConnectionKeysQuery(node, vmid));
-  const removal = keys.known && keys.value.length > 0 ? ` --delete ${keys.value.join()}` : '';
-  const purpose = keys.known
-    ? 'to get it as a new VM without a network, which is safe to start'
-    : 'to get it as a new VM, whose network devices you must remove before you start it';
+  const keys = facts && (await tryQuery(getOwnShell(site), vmConnectionKeysQuery(facts.node, vmid)));
+  const removal = keys?.known === true && keys.value.length > 0 ? ` --delete ${keys.value.join()}` : '';
+  const purpose =
+    keys?.known === true
+      ? 'to get it as a new VM without a network, which is safe to start'
+      : 'to get it as a new VM, whose network devices you must remove before you start it';
   // If a disk in /etc/fstab is missing, systemd stops in emergency mode, which offers no shell while root has no password.
-  const lacksDisk = isBackup && guest.config.known && guest.config.value.volumes.some((volume) => !isInBackup('qemu', volume));
+  const lacksDisk = isBackup && facts?.config.known === true && facts.config.value.volumes.some((volume) => !isInBackup('qemu', volume));
   return {
     isThin,
     purpose: lacksDisk ? `${purpose} (if Linux waits for a disk that the backup lacks, add the kernel options "fstab=no rw")` : purpose,
@@ -89,11 +130,11 @@ export function formatLinkProtection(folder: string): RichText {
   return cmd`findmnt -Rlno TARGET ${posixQuote(folder)} | xargs -d '\\n' -n1 mount -o remount,bind,nosymfollow`;
 }
 
-async function planContainerRetrieval(guest: GuestFacts, name: string, isBackup: boolean, context: RunContext): Promise<Retrieval> {
-  const thin = isBackup ? undefined : await planThinRetrieval(guest, name, context);
+async function planContainerRetrieval(guest: SavedGuest, name: string, isBackup: boolean, site: RetrievalSite): Promise<Retrieval> {
+  const thin = isBackup ? undefined : await planThinRetrieval(guest, name, site);
   if (thin !== undefined) return thin;
   const creation = isBackup
-    ? await formatContainerRestore(name, guest, getLocalShell(context))
+    ? await formatContainerRestore(name, guest.facts, getOwnShell(site))
     : cmd`pct clone ${guest.vmid} NEW_VMID --snapname ${posixQuote(name)} --full 1`;
   return {
     purpose: `to read its files in ${copyFolder}`,
@@ -109,10 +150,10 @@ async function planContainerRetrieval(guest: GuestFacts, name: string, isBackup:
 }
 
 /** Unlike a full clone, a thin one takes no space. It is writable, so that ext4 and a database can replay their journals. */
-async function planThinRetrieval(guest: GuestFacts, snapshot: string, context: RunContext): Promise<Retrieval | undefined> {
+async function planThinRetrieval(guest: SavedGuest, snapshot: string, site: RetrievalSite): Promise<Retrieval | undefined> {
   const folder = `/mnt/saved-${guest.vmid}`;
   const [commands, cleanUp]: [RichText[], RichText[]] = [[], []];
-  for (const storage of listGuestStorages(guest, context.getClusterState(), context.runtime.ports.shell)) {
+  for (const storage of listStorages(guest, site)) {
     const pool = await readPoolName(storage, 'thinPools');
     if (!pool.known) return undefined;
     const [group = ''] = pool.value.split('/');

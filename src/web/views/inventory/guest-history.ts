@@ -20,6 +20,7 @@ import { renderBadge, renderNote, renderSmall, type Tone } from '../components.t
 import { renderPackageTable } from '../package-table.ts';
 import { findCurrentRequest, renderRequest } from '../start-notices.ts';
 import { getMachineDetailsPath } from './machine-link.ts';
+import { describeSaves, formatSaveDeletion } from '../../../model/copies/saves.ts';
 
 const resultTones: Readonly<Record<GuestPatchResult, Tone>> = {
   verified: 'good',
@@ -41,10 +42,10 @@ export function renderGuestHistory(
   if (history.value === undefined) return emptyHtml;
   // An entry under another title may be that of somebody else's guest with the same VMID.
   const patches = history.value.patches.filter(({ machine }) => hasFullView || machine === row.title);
-  if (patches.length === 0 && history.value.snapshotAtMs === undefined) return emptyHtml;
+  if (patches.length === 0 && history.value.snapshotAtMs === undefined && history.value.saves === undefined) return emptyHtml;
   const rows = patches.map((patch) => renderPatch(patch, row.title, hasFullView));
   return markup`<section id="guest-history" data-page="${getMachineDetailsPath(row)}"><h2>History</h2>
-    <div>${renderRollback(row, history.value, data, viewer)}</div>
+    <div>${renderRollback(row, history.value, data, viewer)}${renderSaves(history.value)}</div>
     ${renderPackageTable(['Time', 'Changes', 'Result'], rows)}
     ${patches.length < maxShownPatches ? emptyHtml : markup`<p class="soft">For earlier updates: <code>proxroll history ${String(row.vmid)}</code></p>`}</section>`;
 }
@@ -57,6 +58,11 @@ function renderPatch(patch: GuestPatch, title: string, hasFullView: boolean): Sa
   return markup`<tr><th scope="row"><a href="/runs/${run}">${formatDateTime(atMs)}</a></th>
     <td>${hasFullView && lines.length > 0 ? markup`<details class="fold"><summary>${summary}</summary>${lines.map(renderSmall)}</details>` : summary}</td>
     <td>${renderBadge(resultTones[result], guestPatchLabels[result])}</td></tr>`;
+}
+
+function renderSaves({ saves }: GuestHistory): SafeHtml {
+  if (saves === undefined) return emptyHtml;
+  return markup`<p class="soft">${describeSaves(saves)}. To read the data: <code>proxroll saves ${String(saves.vmid)}</code>. To delete it: <code>${String(formatSaveDeletion(saves.vmid))}</code></p>`;
 }
 
 function renderRollback(

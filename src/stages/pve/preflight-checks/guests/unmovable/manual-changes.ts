@@ -30,6 +30,7 @@ import { doCanariesBlockRunOf } from '../canaries.ts';
 import { getPurpose } from '../../../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../../../config/run-config.ts';
 import { cmd, rich, type RichText } from '../../../../../model/text/rich-text.ts';
+import { adviseOnBlockingSaves } from '../../../../../model/copies/saves.ts';
 
 /** The facts that decide whether a guest can migrate. */
 export interface MigrationFacts {
@@ -126,8 +127,8 @@ function deleteSnapshots({ guest, cluster }: MigrationFacts, { snapshots = [] }:
   const apply = editGuest(() => ({ snapshots: [], heldImages: [] }));
   const lasting = listLastingSnapshots(guest, cluster);
   if (lasting.length === 0 || !lasting.every(isSavedSnapshotName)) return [{ action: 'delete the snapshots', cost: 'destructive', apply }];
-  const action = 'wait until the snapshot that its rollback has saved expires after a week (delete it sooner if you need nothing from it)';
-  return [{ action, cost: 'small', apply }];
+  // That command asks first, so it is safe to advise.
+  return [{ action: adviseOnBlockingSaves(guest.vmid), cost: 'small', apply }];
 }
 
 function moveDisks({ guest, cluster }: MigrationFacts): readonly ManualChange[] {
