@@ -14,7 +14,9 @@ export function rejectWithheldVersions({ cluster, plan }: DiscoveryWithPlan): Cl
   ];
   const planned = turns.flatMap(({ machine, set }): readonly Rejection[] => {
     const pins =
-      set?.pins?.filter(({ cause }) => ['rejected', 'failed-elsewhere', 'broken-repository', 'node-driver'].includes(cause)) ?? [];
+      set?.pins?.filter(({ cause }) =>
+        ['rejected', 'failed-elsewhere', 'rolled-back-elsewhere', 'broken-repository', 'node-driver'].includes(cause),
+      ) ?? [];
     const command = set?.withheldCommand;
     return [
       ...pins.filter(({ indirect }) => indirect !== true),

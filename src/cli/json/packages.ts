@@ -37,6 +37,7 @@ export const withholdingFields: Fields<Pick<WithheldVersion, 'cause' | 'reason' 
       'not-approved',
       'unavailable',
       'failed-elsewhere',
+      'rolled-back-elsewhere',
       'broken-repository',
       'node-driver',
       'damaged-guest',

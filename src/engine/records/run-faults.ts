@@ -122,14 +122,15 @@ function findFault(title: string, state: RunState): UnpatchedCauses | undefined 
   return listUnpatchedCauses(own).find(({ subject, preventsSuccess }) => subject === title && preventsSuccess);
 }
 
-/** An update that has broken other machines keeps this one's problem open. A security fix also opens one. */
+/** An update that waits for other machines keeps this one's problem open. A security fix also opens one. */
 function findWaitForOtherMachines(record: MachineRecord, state: RunState): Pick<UnpatchedCauses, 'causes' | 'remedy'> | undefined {
   const withheld = findUpdatesFailedElsewhere(record.title, state);
   const wasSkipped = record.unfinished?.some(({ result }) => result === 'skipped') === true;
   if (withheld === undefined || (!wasSkipped && !withheld.some(isSecurityUpdate))) return undefined;
+  const hasFailed = withheld.some(({ cause }) => cause === 'failed-elsewhere');
   return {
     causes: listLeftOutUpdates({ withheld }).flatMap((why) => listSkipCauses({ why })),
-    remedy: withholdingTexts['failed-elsewhere'].describeRemedy(undefined),
+    remedy: withholdingTexts[hasFailed ? 'failed-elsewhere' : 'rolled-back-elsewhere'].describeRemedy(undefined),
   };
 }
 

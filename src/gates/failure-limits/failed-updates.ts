@@ -15,6 +15,8 @@ export interface FailedUpdate {
   readonly versions: readonly string[];
   readonly atMs: number;
   readonly hasInstallationFailed?: boolean;
+  /** True if a person has taken it back. The machine may have been healthy. */
+  readonly isRequested?: boolean;
 }
 
 /** An update counts while the machine's damage is open, or while it is automatically rejected for the machine. */
@@ -26,7 +28,8 @@ export function listFailedUpdates(record: MachineRecord, rejections: readonly Re
   const rejected = [...new Set(own.map(({ atMs }) => atMs))].map((atMs): FailedUpdate => {
     const set = own.filter((member) => member.atMs === atMs);
     const versions = set.map((member) => getVersionKey({ name: member.package, to: member.version }));
-    return { versions, atMs, hasInstallationFailed: set.some(({ installFailure }) => installFailure !== undefined) };
+    const hasInstallationFailed = set.some(({ installFailure }) => installFailure !== undefined);
+    return { versions, atMs, hasInstallationFailed, isRequested: set.some(({ isRequested }) => isRequested === true) };
   });
   const installed = harmfulUpdate?.isInstalled === true && findDamagingTurn(record) !== undefined ? [harmfulUpdate] : [];
   const manual = rejections.filter(({ automatic }) => automatic !== true);

@@ -1,6 +1,6 @@
 /** Predicts whether the failures of other machines keep updates from a machine whose own rejections have been lifted. */
 import type { UpdateReading } from '../../model/inventory/inventory.ts';
-import { getVersionKey } from '../../model/packages/suspect-update.ts';
+import { getVersionKey, listSuspectedMachines } from '../../model/packages/suspect-update.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { findHeldSuspect, findSuspicions, type Suspicion } from './suspect-versions.ts';
 
@@ -30,7 +30,8 @@ export function findRemainingWait(
   });
   const suspected = updates.flatMap((update) => {
     const isFix = update.class === 'security' || marksNoFixes === true;
-    return findHeldSuspect(update, isFix, findSuspicions(update, title, suspicions), nowMs)?.brokenMachines ?? [];
+    const held = findHeldSuspect(update, isFix, findSuspicions(update, title, suspicions), nowMs);
+    return held === undefined ? [] : listSuspectedMachines(held);
   });
   const others = records.filter((record) => record.isGone !== true && [...atLimit, ...suspected].includes(record.title));
   return others.length === 0 ? undefined : { title, others, sparesAutomaticRollback: atLimit.length === 0 };

@@ -4,8 +4,15 @@
  * The suspicion ends with that machine's damage or rejection. Most members of a failed update are innocent, and a machine that stays broken
  * makes no retry that would clear them, so the wait has a time limit too.
  */
-import type { PackageChange } from '../../model/packages/package-set.ts';
-import { describeSuspectUpdates, getVersionKey, type SuspectUpdate } from '../../model/packages/suspect-update.ts';
+import type { PackageChange, WithheldVersion } from '../../model/packages/package-set.ts';
+import {
+  describeSuspectUpdates,
+  describeWaitEnd,
+  getVersionKey,
+  listSuspectedMachines,
+  type SuspectEvidence,
+  type SuspectUpdate,
+} from '../../model/packages/suspect-update.ts';
 import { mayBeSecurityFix, updateCommandName } from '../../model/rejected-versions/rejection-expiry.ts';
 import type { Rejection } from '../../model/rejected-versions/rejection.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
@@ -20,7 +27,7 @@ type Version = Pick<PackageChange, 'name' | 'to'>;
 const weekMs = 6.5 * 86_400_000;
 const monthMs = 30 * 86_400_000;
 
-/** The failure of one machine, as evidence against one version. */
+/** The failure of one machine, or its requested rollback, as evidence against one version. */
 export interface Suspicion {
   readonly machine: string;
   /** The result of `getVersionKey`. */
@@ -31,6 +38,7 @@ export interface Suspicion {
   readonly hasPassedElsewhere: boolean;
   /** True if the other members have passed elsewhere too, so that passing tells none of them from the culprit. */
   readonly haveAllPassed?: true;
+  readonly isRequested?: true;
 }
 
 export function listSuspicions(records: readonly MachineRecord[], rejections: readonly Rejection[]): readonly Suspicion[] {
@@ -40,11 +48,12 @@ export function listSuspicions(records: readonly MachineRecord[], rejections: re
 
 /** @param passed - The versions that work on other machines. */
 export function toSuspicions(machine: string, update: FailedUpdate, passed: ReadonlySet<string>): readonly Suspicion[] {
-  const { versions, atMs, hasInstallationFailed = false } = update;
+  const { versions, atMs, hasInstallationFailed = false, isRequested = false } = update;
   // The packages of one source have the same version.
   const isSoleSuspect = !hasInstallationFailed && new Set(versions.map((key) => key.split('=')[1])).size === 1;
   const all = !hasInstallationFailed && versions.every((version) => passed.has(version)) ? ({ haveAllPassed: true } as const) : {};
-  return versions.map((version) => ({ machine, version, atMs, isSoleSuspect, hasPassedElsewhere: passed.has(version), ...all }));
+  const shared = { machine, atMs, isSoleSuspect, ...all, ...(isRequested ? { isRequested } : {}) };
+  return versions.map((version) => ({ ...shared, version, hasPassedElsewhere: passed.has(version) }));
 }
 
 /** A machine's own retries decide about a version that has broken it. An `update` command has no version that could be compared. */
@@ -54,8 +63,31 @@ export function findSuspicions(update: Version, machine: string, all: readonly S
   return found.some((suspicion) => suspicion.machine === machine) ? [] : found;
 }
 
-export function listBrokenMachines(suspicions: readonly Suspicion[]): readonly string[] {
-  return [...new Set(suspicions.map(({ machine }) => machine))];
+export function toSuspectEvidence(suspicions: readonly Suspicion[]): SuspectEvidence {
+  const brokenMachines = [...new Set(suspicions.flatMap(({ machine, isRequested }) => (isRequested === true ? [] : machine)))];
+  const rolledBackMachines = [...new Set(suspicions.map(({ machine }) => machine))].filter((machine) => !brokenMachines.includes(machine));
+  return { brokenMachines, ...(rolledBackMachines.length === 0 ? {} : { rolledBackMachines }) };
+}
+
+/**
+ * Says why a machine does not get a version.
+ *
+ * @param condition - What makes this machine wait, unless all do.
+ */
+export function explainWait(
+  suspicions: readonly Suspicion[],
+  untilMs: number,
+  condition?: string,
+): Pick<WithheldVersion, 'cause' | 'reason'> {
+  const { brokenMachines, rolledBackMachines } = toSuspectEvidence(suspicions);
+  const clauses = [
+    ...(brokenMachines.length === 0 ? [] : [formatShortList(brokenMachines)]),
+    ...(rolledBackMachines === undefined ? [] : [`you rolled it back on ${formatShortList(rolledBackMachines)}`]),
+    ...(condition === undefined ? [] : [condition]),
+  ].join(', and ');
+  return brokenMachines.length > 0
+    ? { cause: 'failed-elsewhere', reason: clauses }
+    : { cause: 'rolled-back-elsewhere', reason: `${clauses}, so it waits ${describeWaitEnd(untilMs)}` };
 }
 
 /** Lists the machines that have been doubtful since they got this version. Plans name them, but a doubt holds nothing back. */
@@ -93,14 +125,20 @@ export function listSuspectsAwaitingRestart(
 
 export function describeSuspectRestart(machine: string, suspects: readonly SuspectUpdate[]): Finding | undefined {
   if (suspects.length === 0) return undefined;
-  const broken = formatShortList([...new Set(suspects.flatMap(({ brokenMachines }) => brokenMachines))]);
+  const others = formatShortList([...new Set(suspects.flatMap(listSuspectedMachines))]);
+  const broken = [...new Set(suspects.flatMap(({ brokenMachines }) => brokenMachines))];
+  const untilMs = Math.max(...suspects.map(({ waitsUntilMs = Infinity }) => waitsUntilMs));
+  const first =
+    broken.length > 0
+      ? `find out what broke ${formatShortList(broken)}; then`
+      : `its restart waits ${describeWaitEnd(untilMs)}; to end that now,`;
   return {
     check: restartRiskCheck,
     severity: 'blocker',
     subject: machine,
-    headline: `${machine} has the same update as ${broken}, and no automatic rollback`,
+    headline: `${machine} has the same update as ${others}, and no automatic rollback`,
     evidence: describeSuspectUpdates(suspects).join(', and '),
-    advice: `find out what broke ${broken}; then restart ${machine} yourself, or take its update back`,
+    advice: `${first} restart ${machine} yourself, or take its update back`,
   };
 }
 
@@ -110,7 +148,13 @@ export function findHeldSuspect(
   suspicions: readonly Suspicion[],
   nowMs: number,
 ): SuspectUpdate | undefined {
-  return isWaiting(isFix, suspicions, nowMs) ? { name, to, brokenMachines: listBrokenMachines(suspicions) } : undefined;
+  if (!isWaiting(isFix, suspicions, nowMs)) return undefined;
+  const waitsUntilMs = getWaitEndMs(isFix, suspicions);
+  return { name, to, ...toSuspectEvidence(suspicions), ...(Number.isFinite(waitsUntilMs) ? { waitsUntilMs } : {}) };
+}
+
+export function getWaitEndMs(isFix: boolean, suspicions: readonly Suspicion[]): number {
+  return Math.max(...suspicions.map((suspicion) => suspicion.atMs + getWaitMs(isFix, suspicion)));
 }
 
 /** A failure in the future comes from a wrong clock. */

@@ -23,9 +23,15 @@ export type WithholdingCause =
   | 'not-approved'
   | 'unavailable'
   | 'failed-elsewhere'
+  | 'rolled-back-elsewhere'
   | 'damaged-guest'
   | 'node-driver'
   | 'broken-repository';
+
+/** Returns true if the version waits because another machine has broken on it, or a person has taken it back from one. */
+export function waitsForOtherMachines({ cause }: { readonly cause: WithholdingCause }): boolean {
+  return cause === 'failed-elsewhere' || cause === 'rolled-back-elsewhere';
+}
 
 /** Versions that the package manager must not choose. */
 export interface WithheldVersion {

@@ -1,6 +1,6 @@
 /** A plan says what a run will do, and which machines it skips and why. It is plain data, so it can be printed, compared and journaled. */
 import { isLeftOutByApproval } from '../packages/approved-versions.ts';
-import type { PackageSet, WithheldUpdate } from '../packages/package-set.ts';
+import { waitsForOtherMachines, type PackageSet, type WithheldUpdate } from '../packages/package-set.ts';
 import type { MachineStep, Step } from './step.ts';
 import { isShutdownMethod, type EvacuationMethod } from '../guest-policies/evacuation-method.ts';
 import { listLeftOutUpdates, withholdingTexts } from '../rejected-versions/rejection-text.ts';
@@ -272,7 +272,7 @@ export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade', 
     ...listDistinctTexts(causes.map((cause) => withholdingTexts[cause].describeRemedy(schedule?.name))),
   ];
   const leftByApproval = withheld.filter(isLeftOutByApproval);
-  const failedElsewhere = withheld.concat(withheldCommand ?? []).filter(({ cause }) => cause === 'failed-elsewhere');
+  const failedElsewhere = withheld.concat(withheldCommand ?? []).filter(waitsForOtherMachines);
   return {
     why: leftOut.join('; '),
     remedy: joinText(remedies, '; '),

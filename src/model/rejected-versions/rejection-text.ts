@@ -44,6 +44,11 @@ export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText
     describeRemedy: () =>
       rich`repair the machines that it broke; if they were rolled back, lift their rejections, which are listed by: ${cmd`proxroll reject`}`,
   },
+  'rolled-back-elsewhere': {
+    label: 'held back after your rollback of another guest',
+    describeRemedy: () =>
+      rich`to end the wait now, lift the rejections of the guest that you rolled back, which are listed by: ${cmd`proxroll reject`}`,
+  },
   'damaged-guest': {
     label: 'waits for a damaged guest',
     describeRemedy: () =>

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  describeSuspectRestart,
   findSuspicions,
-  listBrokenMachines,
+  toSuspectEvidence,
   listDoubtfulMachines,
   listSuspicions,
   needsAutomaticRollback,
@@ -73,7 +74,27 @@ test('never suspects an update command', () =>
   assert.deepEqual(findSuspicions({ ...update, name: 'update-command' }, 'pbs', [{ ...suspicion, version: 'update-command=2' }]), []));
 
 test('names each broken machine once', () =>
-  assert.deepEqual(listBrokenMachines([suspicion, suspicion, { ...suspicion, machine: 'pbs' }]), ['nas', 'pbs']));
+  assert.deepEqual(toSuspectEvidence([suspicion, suspicion, { ...suspicion, machine: 'pbs' }]), { brokenMachines: ['nas', 'pbs'] }));
+
+test('calls no machine broken only because a person has rolled it back', () => {
+  const requested = { ...suspicion, isRequested: true } as const;
+  assert.deepEqual(toSuspectEvidence([suspicion, requested, { ...requested, machine: 'pbs' }]), {
+    brokenMachines: ['nas'],
+    rolledBackMachines: ['pbs'],
+  });
+});
+
+test('says that a restart waits for a requested rollback, and until when', () => {
+  const suspect = { name: 'app', to: '4', brokenMachines: [], rolledBackMachines: ['nas'], waitsUntilMs: Date.UTC(2026, 3, 1, 12) };
+  const { evidence, advice } = describeSuspectRestart('pbs', [suspect]) ?? assert.fail();
+  assert.deepEqual(
+    [evidence, advice],
+    [
+      'an update with app 4 was rolled back on nas at your request',
+      'its restart waits until about 2026-04-01; to end that now, restart pbs yourself, or take its update back',
+    ],
+  );
+});
 
 test('names the existing machines that are doubtful since they got the version', () => {
   const doubt = { verdict: 'doubtful', versions: ['app=2'] } as const;

@@ -27,6 +27,7 @@ import {
   describeCommandAsUpdate,
   findRejectedUpdate,
   listRetryChoices,
+  mayBeSecurityFix,
   omitInstalledRejections,
   omitSetsWithCulprit,
   updateCommandName,
@@ -51,15 +52,15 @@ import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { findMachineRecord, type MachineRecord } from '../../../model/records/machine-record.ts';
-import { formatShortList } from '../../../model/text/format.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import { findOutsideRollbacks, listOutsideRejections } from '../rollback/outside-rollbacks.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import { readBrokenRepositoryPins } from '../../debian/broken-repository-pins.ts';
 import { allowsAutomaticRollback } from '../../../gates/rollback/automatic-guest-rollback.ts';
 import {
+  explainWait,
   findSuspicions,
-  listBrokenMachines,
+  getWaitEndMs,
   listSuspicions,
   needsAutomaticRollback,
   type Suspicion,
@@ -179,8 +180,8 @@ function listSuspectPins(updates: readonly PackageChange[], { machine, history, 
     const suspicions = findSuspicions(update, machine.title, history.suspicions);
     if (history.versionsAtFailureLimit.has(getVersionKey(update)) || !needsAutomaticRollback(update, suspicions, ports.clock.now()))
       return [];
-    const reason = `${formatShortList(listBrokenMachines(suspicions))}, and this one has no automatic rollback`;
-    return [{ package: stripArchitecture(update.name), version: update.to, cause: 'failed-elsewhere', reason }];
+    const why = explainWait(suspicions, getWaitEndMs(mayBeSecurityFix(update), suspicions), 'this one has no automatic rollback');
+    return [{ package: stripArchitecture(update.name), version: update.to, ...why }];
   });
 }
 
@@ -195,6 +196,9 @@ function listFailedElsewherePins(updates: readonly PackageChange[], { machine, h
     if (broken === undefined || broken.includes(machine.title)) return [];
     if (onTrial.includes(update) && broken.length === getFailureLimit(false)) return [];
     if (update.name === updateCommandName && genericRecipes.includes(findRecipeCall(machine.settings.update ?? '')?.name)) return [];
-    return [{ package: stripArchitecture(update.name), version: update.to, cause: 'failed-elsewhere', reason: formatShortList(broken) }];
+    const suspicions = history.suspicions.filter(
+      ({ machine: other, version }) => broken.includes(other) && version === getVersionKey(update),
+    );
+    return [{ package: stripArchitecture(update.name), version: update.to, ...explainWait(suspicions, Infinity) }];
   });
 }

@@ -1,10 +1,10 @@
-/** Marks the planned updates that have broken another machine, or may have. */
+/** Marks the planned updates that have broken another machine, or may have, and those that a person has taken back from one. */
 import type { PlannedMachine } from '../../../engine/context/runtime.ts';
 import {
   findSuspicions,
-  listBrokenMachines,
   listDoubtfulMachines,
   needsAutomaticRollback,
+  toSuspectEvidence,
   type Suspicion,
 } from '../../../gates/failure-limits/suspect-versions.ts';
 import { describeSuspectUpdates, type SuspectUpdate } from '../../../model/packages/suspect-update.ts';
@@ -13,8 +13,8 @@ import type { MachineRecord } from '../../../model/records/machine-record.ts';
 export function noteSuspectUpdates(turn: PlannedMachine, all: readonly Suspicion[], records: readonly MachineRecord[]): PlannedMachine {
   const others = records.filter(({ title, unverified = [] }) => title !== turn.node && unverified.length > 0);
   const suspects = (turn.set?.changes ?? []).flatMap((change): readonly SuspectUpdate[] => {
-    const brokenMachines = listBrokenMachines(findSuspicions(change, turn.node, all));
-    if (brokenMachines.length > 0) return [{ name: change.name, to: change.to, brokenMachines }];
+    const suspicions = findSuspicions(change, turn.node, all);
+    if (suspicions.length > 0) return [{ name: change.name, to: change.to, ...toSuspectEvidence(suspicions) }];
     const doubtful = listDoubtfulMachines(change, others);
     return doubtful.length === 0 ? [] : [{ name: change.name, to: change.to, brokenMachines: doubtful, isUnconfirmed: true }];
   });
