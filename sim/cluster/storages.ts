@@ -5,6 +5,7 @@ import type { SimNode } from '../hosts/node.ts';
 import type { SimTimers } from '../runtime/timers.ts';
 import { GiB } from '../world/spec.ts';
 import type { StorageSpec, WorldSpec } from '../world/spec.ts';
+import type { SimZfsSave } from '../guests/zfs-save.ts';
 
 export interface SimStorage {
   readonly id: string;
@@ -65,6 +66,8 @@ export class SimStorages {
   findRouter: (node: SimNode, address: string) => number | undefined = () => undefined;
   /** Describes each upgrade of a guest that has filled a storage. */
   readonly overflows: string[] = [];
+  /** The datasets of proxroll's saves on ZFS. */
+  zfsSaves: readonly SimZfsSave[] = [];
 
   constructor(world: WorldSpec, timers: SimTimers) {
     this.#timers = timers;

@@ -291,6 +291,11 @@ export class SimGuest {
     this.snapshots = [...this.snapshots, name];
   }
 
+  describeSnapshot(name: string, description: string): void {
+    this.#snapshotTree.describe(name, description);
+    this.#text = undefined;
+  }
+
   setParentSnapshot(name: string): void {
     this.#snapshotTree.current = name;
     this.#text = undefined;

@@ -30,6 +30,11 @@ export class SimSnapshotTree {
     this.current = name;
   }
 
+  describe(name: string, description: string): void {
+    const node = this.#nodes.get(name);
+    if (node !== undefined) node.description = description;
+  }
+
   formatCurrent(): string {
     return formatParent(this.current);
   }

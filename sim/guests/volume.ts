@@ -55,6 +55,12 @@ export class SimVolume {
     return this.snapshots.find((snapshot) => snapshot.name === name);
   }
 
+  /** Returns what was written after a snapshot, up to another one or until now. */
+  getBytesSince(from: VolumeSnapshot, to?: VolumeSnapshot): number {
+    const between = this.snapshots.filter(({ serial }) => serial > from.serial && serial <= (to?.serial ?? Infinity));
+    return between.reduce((sum, { addedBytes }) => sum + addedBytes, to === undefined ? this.writtenBytes : 0);
+  }
+
   /** @param replaces True if the new data replaces as much data of the latest snapshot. */
   write(bytes: number, replaces: boolean): void {
     this.writtenBytes += bytes;

@@ -18,6 +18,8 @@ export function checkSnapshotLeftoversReported({ world, journal, config }: RunHi
     if (event.type === 'warned') return event.advice === '' ? [] : [{ node: event.subject, left: [event.headline, event.advice] }];
     if (event.type === 'copy.checked' && event.copy.retention?.reason === 'verified-update')
       return config.keep_snapshot_days > 0 || awaitsRestart(event.subject) ? [{ node: event.subject, left: [event.copy.name ?? ''] }] : [];
+    if (event.type === 'copy.checked' && event.copy.zfs !== undefined)
+      return [{ node: event.subject, left: [event.copy.zfs.parts[0].from] }];
     if (event.type === 'run.abandoned') return event.unfinished ?? [];
     return event.type === 'node.done' ? [event] : [];
   });

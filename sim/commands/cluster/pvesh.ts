@@ -10,6 +10,7 @@ import { printGuestVolumes } from '../storage/guest-volumes.ts';
 import { printStoredBackups, updateStoredBackup } from '../storage/backup-volumes.ts';
 import { failIfPmxcfsDown } from './pmxcfs-down.ts';
 import { printMigrationPreconditions } from './migration-preconditions.ts';
+import { simulateSnapshotUpdate } from '../guests/snapshots.ts';
 
 export function simulatePvesh(process: SimProcess): number {
   const [, verb, path = '', ...options] = process.argv;
@@ -19,6 +20,9 @@ export function simulatePvesh(process: SimProcess): number {
   if (verb === 'set' && path === '/cluster/options') return setClusterOptions(process, options);
   const [, volumeNode, volid] = /^\/nodes\/([^/]+)\/storage\/[^/]+\/content\/(.+)$/.exec(path) ?? [];
   if (verb === 'set' && volumeNode === process.node.name && volid !== undefined) return updateStoredBackup(process, volid, options);
+  const [, guestType, guestId, snapshot] = /^\/nodes\/[^/]+\/(lxc|qemu)\/(\d+)\/snapshot\/([^/]+)\/config$/.exec(path) ?? [];
+  if (verb === 'set' && snapshot !== undefined)
+    return simulateSnapshotUpdate(process, guestType === 'lxc' ? guestType : 'qemu', guestId, snapshot, options[1] ?? '');
   const format = options[options.indexOf('--output-format') + 1];
   if (!['json', 'json-pretty'].includes(format ?? '')) {
     const usage = `pvesh ${verb} <api_path> [OPTIONS] [FORMAT_OPTIONS]`;

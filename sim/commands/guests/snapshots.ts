@@ -55,6 +55,23 @@ export async function simulateSnapshotCreate(
   });
 }
 
+/** Source: `update_snapshot_config` in PVE::API2::LXC::Snapshot and PVE::API2::Qemu. */
+export function simulateSnapshotUpdate(
+  process: SimProcess,
+  kind: Kind,
+  vmid: string | undefined,
+  name: string,
+  description: string,
+): number {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  const refusalCode = failIfGuestActionRefused(process, guest, 2);
+  if (refusalCode !== undefined) return refusalCode;
+  if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
+  guest.describeSnapshot(name, description);
+  return 0;
+}
+
 /** Deletes a snapshot. An incomplete one needs `--force`, because some of its volumes are missing. */
 export async function simulateSnapshotDelete(
   process: SimProcess,

@@ -3,6 +3,7 @@ import { changeVolume, listNodeVolumes, restoreSystem, type PoolVolume } from '.
 import type { VolumeSnapshot } from '../../guests/volume.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { printDatasetKeys } from './unlocked.ts';
+import { getZfsSaveBytes } from '../../guests/zfs-save.ts';
 
 interface Dataset extends PoolVolume {
   readonly path: string;
@@ -21,6 +22,7 @@ export function simulateZfs(process: SimProcess): number {
   if (isPool && world.storages.getPool(pool, node).isUnhealthy)
     return process.fail(1, `cannot open '${target}': pool I/O is currently suspended`);
   if (verb === 'get' && isPool && path === pool) return printProperties(process, { available: getAvailableBytes(process, pool) });
+  if (verb === 'list' && isPool && path === pool) return printSaves(process, pool);
   const dataset = findDataset(process, path);
   if (dataset === undefined) return process.fail(1, `cannot open '${path}': dataset does not exist`);
   const { volume } = dataset;
@@ -32,6 +34,7 @@ export function simulateZfs(process: SimProcess): number {
       usedbyrefreservation: volume.unusedReservationBytes,
       logicalreferenced: dataset.guest.spec.thickDataBytes ?? dataset.disk.bytes / 4,
       written: volume.writtenBytes,
+      ...Object.fromEntries(volume.snapshots.map((from) => [`written@${from.name}`, volume.getBytesSince(from)])),
       available: getAvailableBytes(process, pool) + volume.unusedReservationBytes,
     });
   if (verb === 'destroy' && target.includes('#')) {
@@ -49,7 +52,7 @@ export function simulateZfs(process: SimProcess): number {
 
 const snapshotCommands: Readonly<Record<string, SnapshotCommand | undefined>> = { destroy, release, rollback: rollBack };
 
-function findDataset({ world, node }: SimProcess, path: string): Dataset | undefined {
+export function findDataset({ world, node }: SimProcess, path: string): Dataset | undefined {
   const found = listNodeVolumes(world, node, 'zfspool').find(
     ({ storage, volume }) => path === `${world.storages.find(storage)?.pool}/${volume.name}`,
   );
@@ -86,6 +89,13 @@ function printList(process: SimProcess, { path, volume }: Dataset): number {
         .map((column) => row[column] ?? '-')
         .join('\t'),
     );
+  return 0;
+}
+
+/** The guests' own volumes are left out, because proxroll skips them. */
+function printSaves(process: SimProcess, pool: string): number {
+  const saves = process.world.storages.zfsSaves.filter(({ node, storage }) => node === process.node && storage === pool);
+  process.out(`${pool}\t98304`, ...saves.map((save) => `${pool}/${save.name}\t${Math.round(getZfsSaveBytes(save))}`));
   return 0;
 }
 

@@ -54,6 +54,7 @@ import { releaseDatesScript } from '../../../src/clients/apt/release-dates.ts';
 import { apkRepositoriesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/repositories.ts';
 import { pastUpgradesScript } from '../../../src/clients/apt/past-upgrades.ts';
 import { apkChangeTimesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/change-times.ts';
+import { simulatedZfsSaveScripts } from '../storage/zfs-save.ts';
 
 /** The simulated systemd passes on its arguments as they are. */
 const escapedHookSupervisorScript = escapeDollarSignsForSystemd(hookSupervisorScript);
@@ -66,6 +67,8 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && updateJobScript !== undefined) return updateJobScript(process);
   const rejectionScript = simulatedRejectionScripts.get(script ?? '');
   if (flag === '-c' && rejectionScript !== undefined) return rejectionScript(process);
+  const zfsSaveScript = simulatedZfsSaveScripts.get(script ?? '');
+  if (flag === '-c' && zfsSaveScript !== undefined) return zfsSaveScript(process);
   if (flag === '-c' && script === aptPinsWrapperScript) return runAptWithPins(process);
   if (flag === '-c' && script === containerRestartScript) return restartContainer(process);
   if (flag === '-c' && Object.values(snapshotRepairScripts).some((known) => known === script)) return runGuestCommandChain(process);

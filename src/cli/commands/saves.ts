@@ -62,13 +62,14 @@ async function resolveGuest(word: string, session: CliSession, actions: CliActio
   throw new CommandRefusedError(`${word} is the name of several guests`, meanings.map(({ title }) => title).join(', '), 'give the VMID');
 }
 
-function describeSave({ machine, kind, name, atMs, bytes, leftOut, unknown }: ListedSave): string {
+function describeSave({ machine, kind, name, atMs, bytes, leftOut, unknown, lostSnapshot }: ListedSave): string {
   const details = [
     ...(bytes === undefined ? [] : [formatBytes(bytes)]),
     ...(leftOut.length === 0 ? [] : [`without ${formatShortList(leftOut)}`]),
+    ...(lostSnapshot === undefined ? [] : [`unreadable, because snapshot ${lostSnapshot} has been deleted`]),
     ...(unknown === undefined ? [] : [`not looked up, because ${unknown}`]),
   ];
-  return [`${machine}, saved ${formatZonedDateTime(atMs)} in ${kind} ${name}`, ...details].join(', ');
+  return [`${machine}, saved ${formatZonedDateTime(atMs)} in ${kind === 'zfs' ? 'ZFS dataset' : kind} ${name}`, ...details].join(', ');
 }
 
 async function deleteSaves(

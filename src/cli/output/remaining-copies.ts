@@ -1,5 +1,5 @@
 /** Lists proxroll's snapshots and backups. Nothing else removes them once proxroll is gone. */
-import { isRemainingBackup } from '../../model/records/guest-copy.ts';
+import { isRemainingBackup, isSnapshotCopy } from '../../model/records/guest-copy.ts';
 import { decideCopies, type CopyVerdict } from '../../model/copies/decide-copies.ts';
 import { formatBackupRemoval, formatProtectionRemoval } from '../../stages/os-patching/clients/vzdump.ts';
 import type { CliActions } from '../interfaces.ts';
@@ -7,13 +7,14 @@ import type { CliSession } from '../session.ts';
 import { listOpenProblems } from '../../model/records/open-problems.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { getGuestCliTool } from '../../model/guests/guest.ts';
-import { pluralize } from '../../model/text/format.ts';
+import { formatList, pluralize } from '../../model/text/format.ts';
 import { formatTitledBlock, wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
-import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 import { listUnfinishedRollbacks } from '../../engine/records/run-copies.ts';
 import { describeCopyVerdict } from '../../model/copies/copy-text.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { listZfsSaveNodes, listZfsSaveParents } from '../../model/guests/zfs-save.ts';
 
 /** @param keepDays - `keep_snapshot_days`, if the configuration can be read. */
 export async function printRemainingCopies(session: CliSession, actions: CliActions, keepDays?: number): Promise<void> {
@@ -29,6 +30,7 @@ export async function printRemainingCopies(session: CliSession, actions: CliActi
   const format = (advice: RichText): readonly string[] => wrapWithIndent('  ', advice, session.textOptions().width);
   const lines = [
     ...formatTitledBlock('proxroll has left these snapshots. To delete one:', decided.flatMap(listSnapshotRemovals).flatMap(format)),
+    ...formatTitledBlock('proxroll has left these saves on ZFS. To delete one:', decided.flatMap(listZfsSaveRemovals).flatMap(format)),
     ...formatTitledBlock(
       'proxroll has left these backups. No retention removes a protected one. To delete one:',
       decided.flatMap(listBackupRemovals).flatMap(format),
@@ -54,10 +56,19 @@ function listSnapshotRemovals({ record, verdicts }: DecidedRecord): readonly Ric
   const { guest, isGone, title } = record;
   if (guest === undefined || isGone === true) return [];
   return verdicts.flatMap((verdict) => {
-    const { name, backup, state } = verdict.copy;
-    return name === undefined || backup !== undefined || state === 'foreign'
+    const { name, state } = verdict.copy;
+    return name === undefined || !isSnapshotCopy(verdict.copy) || state === 'foreign'
       ? []
       : rich`${title}, ${describeCopyVerdict(verdict)}${describeOnlyCopyRisk(record)}, on its node: ${cmd`${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}`}`;
+  });
+}
+
+function listZfsSaveRemovals({ record: { title }, verdicts }: DecidedRecord): readonly RichText[] {
+  return verdicts.flatMap((verdict) => {
+    const { name, zfs, isMissing } = verdict.copy;
+    if (zfs === undefined || isMissing === true) return [];
+    const commands = listZfsSaveParents(zfs).map((parent) => cmd`zfs destroy -r ${posixQuote(`${parent}/${name}`)}`);
+    return rich`${title}, ${describeCopyVerdict(verdict)}, on ${formatList(listZfsSaveNodes(zfs))}: ${joinText(commands, '; ')}`;
   });
 }
 

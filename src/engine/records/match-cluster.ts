@@ -1,7 +1,7 @@
 /** Keeps each record with its own guest when guests are renamed, destroyed and created. */
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { formatGuestTitle } from '../../model/guests/guest.ts';
-import { isRemainingBackup } from '../../model/records/guest-copy.ts';
+import { isSnapshotCopy, outlivesGuest } from '../../model/records/guest-copy.ts';
 import { getGuestFingerprint, isSameGuest, type GuestFingerprint } from '../../model/records/guest-fingerprint.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
@@ -55,7 +55,7 @@ export function forgetDeletedSnapshots(record: MachineRecord, { guests, takenAtM
   const listed = new Set<string | undefined>(config.value.snapshots);
   return {
     ...record,
-    copies: record.copies?.filter(({ backup, name, atMs }) => backup !== undefined || atMs > takenAtMs || listed.has(name)),
+    copies: record.copies?.filter((copy) => !isSnapshotCopy(copy) || copy.atMs > takenAtMs || listed.has(copy.name)),
   };
 }
 
@@ -65,5 +65,5 @@ export function retireRecord(record: MachineRecord): readonly MachineRecord[] {
 }
 
 function outlivesMachine({ harmfulUpdate, copies = [] }: MachineRecord): boolean {
-  return harmfulUpdate !== undefined || copies.some(isRemainingBackup);
+  return harmfulUpdate !== undefined || copies.some(outlivesGuest);
 }

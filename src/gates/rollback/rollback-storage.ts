@@ -26,6 +26,8 @@ export type RollbackRequirement =
 
 export interface RollbackStorage extends PoolState {
   readonly requirements: readonly QueryResult<RollbackRequirement>[];
+  /** The guest's snapshots from before proxroll's updates. A rollback deletes those that are in its way. */
+  readonly ownSnapshots?: readonly string[];
 }
 
 export type RollbackStorageVerdict =
@@ -99,10 +101,42 @@ function assessRequirement(requirement: RollbackRequirement, pool: RollbackStora
       };
     }
     case 'newest-on-zfs':
-      return refuseIfNewer('ZFS snapshots', listRollbackBlockers(requirement.snapshots, snapshot).map(formatZfsSnapshot));
     case 'newest':
-      return refuseIfNewer('snapshots', requirement.snapshots.slice(requirement.snapshots.indexOf(snapshot) + 1));
+      return refuseIfNewer(
+        requirement.kind === 'newest' ? 'snapshots' : 'ZFS snapshots',
+        listNewerSnapshots(requirement, pool, snapshot).flatMap(({ title, ownName }) => (ownName === undefined ? title : [])),
+      );
   }
+}
+
+/** @returns The snapshots that are in the way, oldest first. `ownName` is set if the rollback may delete one. */
+function listNewerSnapshots(
+  requirement: RollbackRequirement,
+  { ownSnapshots = [] }: RollbackStorage,
+  target: string,
+): readonly { readonly title: string; readonly ownName: string | undefined }[] {
+  if (requirement.kind === 'newest')
+    return requirement.snapshots
+      .slice(requirement.snapshots.indexOf(target) + 1)
+      .map((name) => ({ title: name, ownName: ownSnapshots.includes(name) ? name : undefined }));
+  if (requirement.kind !== 'newest-on-zfs') return [];
+  return listRollbackBlockers(requirement.snapshots, target).map((newer) => ({
+    title: formatZfsSnapshot(newer),
+    ownName: isDeletedByRollback(newer, ownSnapshots) ? newer.name : undefined,
+  }));
+}
+
+/** ZFS cannot delete a snapshot that somebody has cloned or holds. */
+export function isDeletedByRollback({ name, isBookmark, isHeld, clones }: ZfsSnapshot, ownSnapshots: readonly string[]): boolean {
+  return ownSnapshots.includes(name) && isBookmark !== true && isHeld !== true && clones === undefined;
+}
+
+/** Lists the snapshots that a rollback deletes, oldest first. */
+export function listOwnNewerSnapshots(storages: readonly RollbackStorage[], target: string): readonly string[] {
+  const newer = storages.flatMap((storage) =>
+    storage.requirements.flatMap((one) => (one.known ? listNewerSnapshots(one.value, storage, target) : [])),
+  );
+  return [...new Set(newer.flatMap(({ ownName }) => ownName ?? []))];
 }
 
 function refuseIfNewer(what: string, names: readonly string[]): RollbackStorageVerdict {

@@ -60,8 +60,9 @@ export function findSaveGap(progress: SaveProgress, { isWaived }: { readonly isW
 
 function findPlannedGap(save: AssessedSave, limitMs: number): SaveGap | undefined {
   if (save.kind === 'none') return { why: save.why, remedy: save.remedy ?? 'fix the cause' };
-  if (save.kind !== 'backup') return undefined;
-  return findOmissions('would lack', save.leftOut) ?? findOverrun(save.usuallyS ?? 0, limitMs);
+  if (save.kind === 'snapshot') return undefined;
+  if (save.kind === 'zfs') return findOverrun('save', save.usuallyS ?? 0, limitMs);
+  return findOmissions('would lack', save.leftOut) ?? findOverrun('backup', save.usuallyS ?? 0, limitMs);
 }
 
 function findOmissions(verb: string, leftOut: readonly string[]): SaveGap | undefined {
@@ -73,12 +74,12 @@ function findOmissions(verb: string, leftOut: readonly string[]): SaveGap | unde
 }
 
 /** A save that cannot end would only keep the guest stopped until its limit. */
-function findOverrun(usuallyS: number, limitMs: number): SaveGap | undefined {
+function findOverrun(noun: string, usuallyS: number, limitMs: number): SaveGap | undefined {
   if (usuallyS * 1000 <= limitMs) return undefined;
   // The estimate is optimistic, so the advised limit is twice as long, in whole hours.
   const minutes = Math.ceil((2 * usuallyS) / 3600) * 60;
   return {
-    why: `its backup would take more than ${formatDuration(limitMs)}, and keep it down for at least ${formatDuration(usuallyS * 1000)}`,
+    why: `its ${noun} would take more than ${formatDuration(limitMs)}, and keep it down for at least ${formatDuration(usuallyS * 1000)}`,
     remedy: `to allow that, set deadlines.drain to at least ${minutes}`,
   };
 }

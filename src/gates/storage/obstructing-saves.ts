@@ -15,7 +15,7 @@ export function findSaveObstruction(
   site: Site,
   reserveBytes: number,
 ): string | undefined {
-  if (guest !== undefined && saves.some((save) => getSaveKind(save) === 'snapshot') && wouldSnapshotPinGuest(guest, site))
+  if (guest !== undefined && saves.some((save) => getSaveKind(save) !== 'backup') && wouldSnapshotPinGuest(guest, site))
     return 'what its rollbacks have saved keeps it from migrating';
   const short = saves.flatMap((save) => listSaveStorages(save, guest, site)).find((row) => isPoolRunningShort(row, reserveBytes));
   return short && `storage ${short.storage} is running short of space, and holds what its rollbacks have saved`;
@@ -26,6 +26,11 @@ function listSaveStorages(save: Save, guest: GuestFacts | undefined, { storages 
   switch (getSaveKind(save)) {
     case 'snapshot':
       return rows.filter(({ node, storage }) => node === guest?.node && listGuestDiskStorages(guest).includes(storage));
+    case 'zfs':
+      return rows.filter(
+        ({ node, storage }) =>
+          save.zfs?.parts.some((part) => part.node === node) === true && save.zfs.volumes.some((one) => one.storage === storage),
+      );
     case 'backup':
       return rows.filter(({ node, storage }) => node === save.backup?.node && storage === save.backup.storage);
   }

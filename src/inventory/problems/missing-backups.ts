@@ -7,6 +7,7 @@ import { listHeldCopies } from '../../model/copies/held-copies.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { listOpenProblems } from '../../model/records/open-problems.ts';
 import { queryBackups } from '../../stages/os-patching/backup/plan-backup.ts';
+import { lookUpZfsSave } from '../saves/zfs-saves.ts';
 
 /** Says for each volume ID whether it is missing or corrupt. A storage that cannot be read proves neither. */
 export async function findMissingBackups(
@@ -31,10 +32,14 @@ export async function findMissingBackups(
 
 export async function findRecordedBackup(
   { guest }: MachineRecord,
-  { name, backup }: GuestCopy,
+  { name, backup, zfs }: GuestCopy,
   cluster: ClusterState,
   { ports }: Runtime,
 ): Promise<'intact' | 'corrupt' | 'gone' | 'unknown'> {
+  if (name !== undefined && zfs !== undefined) {
+    const found = await lookUpZfsSave(name, zfs, cluster, ports.shell);
+    return found === 'gone' ? found : 'unknown' in found ? 'unknown' : 'intact';
+  }
   if (name === undefined || backup === undefined || guest === undefined) return 'unknown';
   const row = findBackupStorageRow(backup, cluster);
   const listed = row && (await queryBackups({ node: row.node, vmid: guest.vmid }, row.storage, cluster, ports));

@@ -28,6 +28,8 @@ import { guestBackupsQuery } from '../../stages/pve/clients/stored-backups.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { createEndedRunContext } from '../problems/ended-run-context.ts';
 import { findSaveStorage, locateSavedGuest } from './list-saves.ts';
+import { isSameCopy } from '../../model/records/guest-copy.ts';
+import { deleteZfsSave } from './zfs-saves.ts';
 
 export interface SaveDeletion {
   readonly name: string;
@@ -105,8 +107,9 @@ async function deleteAndForget(
   const left = tracker.list().find(({ name }) => name === save.name);
   if (left?.state === 'undeletable' && left.problem !== undefined) return { why: left.problem.summary, remedy: left.problem.nextStep };
   if (left !== undefined) return { why: error?.message ?? obstacle ?? 'it still exists', remedy: tryAgain };
+  const deleted = (record.copies ?? []).flatMap((copy) => (tracker.list().some((other) => isSameCopy(other, copy)) ? [] : [copy.name]));
   const forget = (one: MachineRecord): MachineRecord =>
-    one.title === record.title ? { ...one, copies: one.copies?.filter(({ name }) => name !== save.name) } : one;
+    one.title === record.title ? { ...one, copies: one.copies?.filter(({ name }) => !deleted.includes(name)) } : one;
   await updateMachineRecords(runtime.ports, (records) => records.map(forget), cluster);
   return undefined;
 }
@@ -122,6 +125,9 @@ async function deleteSave(save: Save, guest: SavedGuest, tracker: CopyTracker): 
     case 'snapshot':
       await deleteOwnSnapshot(tracker, save, { hostShell: getHostShell(context, guest.node), guest });
       return 'the guest is locked, or it is stopped and the snapshot may be the only copy of one of its disks';
+    case 'zfs':
+      if (save.zfs !== undefined) await deleteZfsSave(save, save.zfs, guest, tracker);
+      return undefined;
     case 'backup': {
       const row = findSaveStorage(save, context.getClusterState());
       if (typeof row === 'string') return row;

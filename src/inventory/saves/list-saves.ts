@@ -13,6 +13,8 @@ import { adviseOnRetrieval, type SavedGuest } from '../../stages/os-patching/sav
 import { findGuest } from '../../stages/os-patching/storage/read-pools.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { findBackupStorageRow } from '../problems/missing-backups.ts';
+import { getZfsSaveBase } from '../../model/guests/zfs-save.ts';
+import { lookUpZfsSave } from './zfs-saves.ts';
 
 export interface ListedSave {
   readonly machine: string;
@@ -25,6 +27,8 @@ export interface ListedSave {
   readonly leftOut: readonly string[];
   /** Says why the save could not be looked up. */
   readonly unknown?: string;
+  /** The snapshot that a save on ZFS needs, if that has been deleted. */
+  readonly lostSnapshot?: string;
   readonly retrieval: RichText;
   readonly cleanUp: RichText;
 }
@@ -42,10 +46,17 @@ export async function listExistingSaves(runtime: Runtime, vmid?: number): Promis
       const { name, run, atMs, backup } = save;
       const advice = await adviseOnRetrieval(save, guest, { cluster, shell: runtime.ports.shell });
       const leftOut = backup?.leftOut ?? [];
-      listed.push({ machine: record.title, vmid: guest.vmid, kind: getSaveKind(save), name, run, atMs, leftOut, ...found, ...advice });
+      const facts = { ...found, ...omitUndefined({ lostSnapshot: findLostBase(save, guest) }) };
+      listed.push({ machine: record.title, vmid: guest.vmid, kind: getSaveKind(save), name, run, atMs, leftOut, ...facts, ...advice });
     }
   }
   return listed;
+}
+
+function findLostBase({ zfs }: Save, { facts }: SavedGuest): string | undefined {
+  if (zfs === undefined || facts?.config.known === false) return undefined;
+  const base = getZfsSaveBase(zfs);
+  return facts?.config.value.snapshots?.includes(base) === true ? undefined : base;
 }
 
 export function locateSavedGuest({ guest, isGone }: MachineRecord, cluster: ClusterState): SavedGuest | undefined {
@@ -68,6 +79,8 @@ async function lookUpSave(
     // The guest's configuration has listed it. It shares its blocks with the guest, so it has no size of its own.
     case 'snapshot':
       return {};
+    case 'zfs':
+      return save.zfs === undefined ? 'gone' : lookUpZfsSave(save.name, save.zfs, cluster, ports.shell);
     case 'backup': {
       const row = findSaveStorage(save, cluster);
       if (typeof row === 'string') return { unknown: row };

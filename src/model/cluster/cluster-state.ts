@@ -38,6 +38,8 @@ export interface ClusterState {
   readonly namedGuests?: readonly NamedGuest[];
   /** The snapshots of verified updates. A run deletes them where they are in the way. */
   readonly keptSnapshots?: readonly { readonly vmid: number; readonly name: string }[];
+  /** The snapshots that saves on ZFS need. */
+  readonly saveBases?: readonly { readonly vmid: number; readonly name: string }[];
   /** For each guest that the policy `migrate-or-shutdown` shuts down, why it cannot move. The keys are VMIDs. */
   readonly shutdownFallbacks?: Readonly<Record<number, string>>;
   readonly storages: QueryResult<readonly StorageFacts[]>;

@@ -11,6 +11,7 @@ const purposes: Readonly<Record<ReasonToStay, string>> = {
   rollback: 'which an unfinished rollback needs',
   damage: 'from before its open problem (kept until that is solved)',
   'saved-state': 'with the data that a rollback has discarded (kept until you delete it)',
+  'save-base': 'which a save needs (kept until you delete that)',
   'kept-snapshot': 'for taking its update back',
   failure: 'from before its failed update (kept until an update works)',
   owner: 'which snapshot: keep leaves to you (kept until you delete it)',

@@ -6,6 +6,7 @@ import { findExpiryMs, isOwnCopy, isSavedState, type GuestCopy } from '../record
 import { listUnpassedTurns, type MachineRecord } from '../records/machine-record.ts';
 import { listCopiesHeldForDamage, listHeldCopies } from './held-copies.ts';
 import { findCopyBeforeUnusedUpdate } from '../records/unused-updates.ts';
+import { listSaveBases } from './saves.ts';
 
 export interface CopyFacts {
   readonly nowMs: number;
@@ -41,6 +42,7 @@ export type TurnEnd =
  * | `rollback`       | is the source or the save of an unfinished rollback             | that has ended                        |
  * | `damage`         | is from before the first damage or doubt                        | the guest is repaired or accepted     |
  * | `saved-state`    | has what a rollback has discarded                               | a person deletes it                   |
+ * | `save-base`      | is the snapshot that a save on ZFS needs                        | a person deletes that save            |
  * | `kept-snapshot`  | is from before an update that has passed                        | its date, or two more updates         |
  * | `failure`        | is from before the first failed update                          | an update works                       |
  * | `owner`          | is the newest snapshot of a bad update, with `snapshot: keep`   | the administrator deletes it          |
@@ -55,6 +57,7 @@ export type ReasonToStay =
   | 'rollback'
   | 'damage'
   | 'saved-state'
+  | 'save-base'
   | 'kept-snapshot'
   | 'failure'
   | 'owner'
@@ -90,6 +93,7 @@ export function decideCopies(record: MachineRecord, facts: CopyFacts): readonly 
     const isOfRun = copy.run === run && copy.backup === undefined && copy.retention === undefined;
     const isFirstUnused = turnEnd?.kind === 'passed' && turnEnd.awaitsRestart === true && findCopyBeforeUnusedUpdate(record) === undefined;
     if (isSavedState(copy) && copy.state !== 'foreign') return stay(isUsedByRollback(copy, record, facts) ? 'rollback' : 'saved-state');
+    if (isSaveBase(copy, record)) return stay('save-base');
     if (!isOwnCopy(copy) && !(copy.state === 'unchecked' && copy.retention !== undefined)) return stay('not-own');
     if (isFirstUnused && copy.run === run && copy.backup === undefined) return stayForRestart(copy.atMs + turnEnd.keepDays * dayMs);
     if (isOfRun && turnEnd !== undefined) return decideAtTurnEnd(copy, turnEnd, facts);
@@ -99,6 +103,10 @@ export function decideCopies(record: MachineRecord, facts: CopyFacts): readonly 
     return findReasonWithoutDate(copy, rivals, facts) ?? (isOfRun ? stay('turn') : go('needless'));
   };
   return copies.map((copy) => ({ ...decide(copy), copy }));
+}
+
+function isSaveBase({ name = '' }: GuestCopy, record: MachineRecord): boolean {
+  return listSaveBases(record).includes(name);
 }
 
 function stay(reason: ReasonToStay): Fate {
@@ -146,7 +154,7 @@ function decideKeptSnapshot(copy: GuestCopy, record: MachineRecord, facts: CopyF
   if (facts.isSnapshotInTheWay === true) return go('in-the-way');
   const held = listCopiesHeldForDamage(record);
   const lasting = (record.copies ?? [])
-    .filter((other) => isOwnCopy(other) && !isSavedState(other))
+    .filter((other) => isOwnCopy(other) && !isSavedState(other) && !isSaveBase(other, record))
     .filter((other) => other.retention === undefined || held.includes(other) || facts.nowMs < getEndMs(other, facts));
   const kept = lasting.filter((other) => other.retention !== undefined && !held.includes(other));
   if (facts.isPoolShort === true && (kept.length < 2 || sortByAge(kept, facts).at(-1) !== copy)) return go('in-the-way');

@@ -2,18 +2,21 @@
  * Lists and words a guest's saves: the copies of what its rollbacks have discarded. A save is the only copy of somebody's writes, so only
  * a person deletes it.
  */
-import { isSavedState, type CopyCheck, type GuestCopy } from '../records/guest-copy.ts';
+import { isSavedSnapshotName, isSavedState, type CopyCheck, type GuestCopy } from '../records/guest-copy.ts';
 import type { MachineRecord } from '../records/machine-record.ts';
 import { pluralize } from '../text/format.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { formatZonedDateTime } from '../time/time-zone.ts';
+import { getZfsSaveBase } from '../guests/zfs-save.ts';
+import type { ClusterState } from '../cluster/cluster-state.ts';
 
 export type Save = GuestCopy & { readonly name: string };
 
-export const saveKinds = ['snapshot', 'backup'] as const;
+export const saveKinds = ['snapshot', 'backup', 'zfs'] as const;
 export type SaveKind = (typeof saveKinds)[number];
 
-export function getSaveKind({ backup }: CopyCheck): SaveKind {
+export function getSaveKind({ backup, zfs }: CopyCheck): SaveKind {
+  if (zfs !== undefined) return 'zfs';
   return backup === undefined ? 'snapshot' : 'backup';
 }
 
@@ -27,6 +30,16 @@ export function listSaves({ copies = [], isGone }: MachineRecord): readonly Save
       copy.isMissing !== true &&
       (isGone !== true || getSaveKind(copy) !== 'snapshot'),
   );
+}
+
+/** Lists the guest's snapshots without which one of its saves cannot be read. */
+export function listSaveBases({ copies = [] }: Pick<MachineRecord, 'copies'>): readonly string[] {
+  return copies.flatMap(({ zfs, isMissing }) => (zfs === undefined || isMissing === true ? [] : getZfsSaveBase(zfs)));
+}
+
+/** Returns true for a snapshot that is a save, or that one needs. */
+export function isSnapshotOfSave(vmid: number, name: string, { saveBases = [] }: Pick<ClusterState, 'saveBases'>): boolean {
+  return isSavedSnapshotName(name) || saveBases.some((base) => base.vmid === vmid && base.name === name);
 }
 
 /** What every view says about one guest's saves. */

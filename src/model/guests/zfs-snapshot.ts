@@ -18,6 +18,6 @@ export function formatZfsSnapshot({ dataset, name, isBookmark }: Pick<ZfsSnapsho
   return `${dataset}${isBookmark === true ? '#' : '@'}${name}`;
 }
 
-export function isZfsSnapshotNamed({ name, isBookmark }: ZfsSnapshot, wanted: string): boolean {
+export function isZfsSnapshotNamed({ name, isBookmark }: Pick<ZfsSnapshot, 'name' | 'isBookmark'>, wanted: string): boolean {
   return name === wanted && isBookmark !== true;
 }

@@ -4,6 +4,8 @@ import type { RichText } from '../text/rich-text.ts';
 
 export type RollbackSave =
   | { readonly kind: 'snapshot' }
+  /** See `model/guests/zfs-save.ts`. `usuallyS` is missing while there is no snapshot to measure from. */
+  | { readonly kind: 'zfs'; readonly usuallyS?: number }
   | {
       readonly kind: 'backup';
       readonly storage: string;
@@ -25,18 +27,18 @@ export function toMissingSave({ why, remedy }: { readonly why: string; readonly 
   return { kind: 'none', why, ...(remedy === undefined ? {} : { remedy }) };
 }
 
-export function isCompleteSave(save: RollbackSave): boolean {
-  return save.kind === 'snapshot' || (save.kind === 'backup' && save.leftOut.length === 0);
-}
-
 export function describeRollbackSave(save: RollbackSave): string {
   if (save.kind === 'none') return `its present state ${save.isDeclined === true ? 'is not' : 'cannot be'} saved, because ${save.why}`;
   if (save.kind === 'snapshot') return 'its present state is saved in a second snapshot first, which stays until you delete it';
+  if (save.kind === 'zfs')
+    return 'what it has written since is saved on its ZFS storage first, and stays there with that snapshot until you delete it';
   return `its present state is backed up to ${save.storage} while it is stopped, and stays there until you delete it`;
 }
 
-/** A second snapshot takes seconds, so only a backup has a duration worth saying. */
+/** A save that takes seconds has no duration worth saying. */
 export function describeSaveDuration(save: RollbackSave, limitMs: number): readonly string[] {
+  if (save.kind === 'zfs' && (save.usuallyS ?? 0) >= 60)
+    return [`is down for that save, which takes at least ${formatDuration((save.usuallyS ?? 0) * 1000)}`];
   if (save.kind !== 'backup') return [];
   const { usuallyS, roughlyS } = save;
   const times = [

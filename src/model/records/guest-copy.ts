@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { adviceSchema } from './turn-facts.ts';
 import { richTextSchema } from '../text/command-ranges.ts';
+import { zfsSaveSchema } from '../guests/zfs-save.ts';
 
 /**
  * - `unchecked`: a turn has made or used it, and it has not been looked up since.
@@ -34,6 +35,8 @@ export const guestCopySchema = z.object({
   name: z.string().optional(),
   /** It is missing for a snapshot. */
   backup: z.object({ storage: z.string(), node: z.string(), leftOut: z.array(z.string()).readonly() }).optional(),
+  /** Set for a save on ZFS, which is neither. */
+  zfs: zfsSaveSchema.optional(),
   state: z.enum(copyStates),
   /** Set if it stays for a fixed time, or is a save. */
   retention: retentionSchema.optional(),
@@ -56,12 +59,16 @@ export const guestCopySchema = z.object({
 export type GuestCopy = Readonly<z.infer<typeof guestCopySchema>>;
 
 /** What a run has found out about a copy, or is about to do with it. */
-export interface CopyCheck extends Pick<GuestCopy, 'run' | 'atMs' | 'name' | 'backup' | 'problem' | 'retention'> {
+export interface CopyCheck extends Pick<GuestCopy, 'run' | 'atMs' | 'name' | 'backup' | 'zfs' | 'problem' | 'retention'> {
   readonly state: GuestCopy['state'] | 'deleting' | 'gone';
 }
 
 export function isSameCopy(a: CopyCheck, b: CopyCheck): boolean {
   return (a.name ?? a.run) === (b.name ?? b.run);
+}
+
+export function isSnapshotCopy({ backup, zfs }: CopyCheck): boolean {
+  return backup === undefined && zfs === undefined;
 }
 
 export function isOwnCopy({ state }: GuestCopy): boolean {
@@ -82,7 +89,13 @@ export function isRemainingBackup({ name, backup, state }: GuestCopy): boolean {
   return backup !== undefined && name !== undefined && state !== 'foreign';
 }
 
-export function describeCopy({ run, name = `from run ${run}`, backup }: CopyCheck): string {
+/** A save on ZFS cannot be read without the guest's snapshot, but its files stay until a person deletes them. */
+export function outlivesGuest(copy: GuestCopy): boolean {
+  return isRemainingBackup(copy) || (copy.zfs !== undefined && copy.isMissing !== true);
+}
+
+export function describeCopy({ run, name = `from run ${run}`, backup, zfs }: CopyCheck): string {
+  if (zfs !== undefined) return `ZFS dataset ${name}`;
   return `${backup === undefined ? 'snapshot' : 'backup'} ${name}`;
 }
 

@@ -20,7 +20,7 @@ export interface RollbackRights {
 export function listRollbackRights(vmid: number, steps: readonly MachineStep[]): RollbackRights {
   const guest = `/vms/${vmid}`;
   const rights = steps.flatMap(({ kind, save, restores }): readonly RequiredRight[] => [
-    ...(save?.kind === 'snapshot' ? [{ path: guest, privilege: 'VM.Snapshot' }] : []),
+    ...(save?.kind === 'snapshot' || save?.kind === 'zfs' ? [{ path: guest, privilege: 'VM.Snapshot' }] : []),
     // The save is exempt from the storage's retention, which needs `Datastore.Allocate`.
     ...(save?.kind === 'backup' ? [{ path: guest, privilege: 'VM.Backup' }, ...onStorage(save.storage, 'AllocateSpace', 'Allocate')] : []),
     ...(restores === undefined ? [] : listRestoreRights(guest, restores)),

@@ -2,8 +2,8 @@
 import { isSavedSnapshotName } from '../../../model/records/guest-copy.ts';
 import { z } from 'zod';
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
-import type { Argv, GuestExecRoute } from '../../../ports/shell.ts';
-import { readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import type { Argv, GuestExecRoute, ShellCommand } from '../../../ports/shell.ts';
+import { mutatingCommand, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { jsonQuery, lenientBooleanSchema } from '../../../clients/core/lenient-json.ts';
 import { nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/systemd/unit-names.ts';
@@ -110,13 +110,30 @@ export function findRunOfSnapshot(name: string): string | undefined {
   return isProxrollSnapshot(name) ? name.slice('proxroll-'.length).replace(/-saved$/, '') : undefined;
 }
 
+type SnapshotPurpose = 'update' | 'saved-state' | 'save-base';
+
+/** Proxmox VE shows the description beside its own Rollback and Remove buttons, which know nothing of saves. */
+function describeSnapshot(vmid: number, name: string, purpose: SnapshotPurpose): string {
+  switch (purpose) {
+    case 'update':
+      return `From before an update. To take that back, run: proxroll rollback ${vmid} --snapshot ${name}`;
+    case 'saved-state':
+      return `What a rollback by proxroll has discarded. For details, run: proxroll saves ${vmid}`;
+    case 'save-base':
+      return `Do not remove: the data that a rollback has saved can only be read with this snapshot. For details, run: proxroll saves ${vmid}`;
+  }
+}
+
 /** The snapshot does not include RAM, so after a rollback the guest boots as if it had lost power. */
 export function takeSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
-  // Proxmox VE shows the description beside its own Rollback button, which saves nothing.
-  const description = isSavedSnapshotName(name)
-    ? `What a rollback by proxroll has discarded. It stays until you delete it. For details, run: proxroll saves ${vmid}`
-    : `From before an update. To take that back, run: proxroll rollback ${vmid} --snapshot ${name}`;
+  const description = describeSnapshot(vmid, name, isSavedSnapshotName(name) ? 'saved-state' : 'update');
   return [getGuestCliTool(kind), 'snapshot', `${vmid}`, assertNotCliOption(name), '--description', description];
+}
+
+/** It must run on the guest's node. */
+export function describeSnapshotCommand(node: string, { kind, vmid }: GuestRef, name: string, purpose: SnapshotPurpose): ShellCommand {
+  const path = `/nodes/${node}/${kind}/${vmid}/snapshot/${name}/config`;
+  return mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', path, '--description', describeSnapshot(vmid, name, purpose));
 }
 
 /**

@@ -62,6 +62,11 @@ export function zfsDataSizeQuery(dataset: string): Query<number> {
   return zfsBytesQuery(dataset, ['logicalreferenced'], (readBytes) => readBytes('logicalreferenced'));
 }
 
+/** The last few seconds of writes are not counted yet. */
+export function zfsWrittenSinceQuery(dataset: string, snapshot: string): Query<number> {
+  return zfsBytesQuery(dataset, [`written@${snapshot}`], (readBytes) => readBytes(`written@${snapshot}`));
+}
+
 export function zfsReservationQuery(dataset: string): Query<number> {
   return zfsBytesQuery(dataset, ['refreservation'], (readBytes) => readBytes('refreservation'));
 }

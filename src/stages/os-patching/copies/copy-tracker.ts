@@ -130,13 +130,14 @@ export class CopyTracker {
 
   /** Journals a copy's state. A problem is a warning only when it begins, because the record keeps it open. */
   async record(copy: CopyCheck, state: CopyCheck['state'], trouble?: { readonly what: string; readonly remedy: RichText }): Promise<void> {
-    const { run, atMs, name, backup, retention } = copy;
+    const { run, atMs, name, backup, zfs, retention } = copy;
     const known = this.list().find((other) => isSameCopy(other, copy));
     const isNew = known?.state !== state;
-    if (!isNew && state !== 'undeletable' && (retention === undefined || known.retention !== undefined)) return;
+    const hasGrown = zfs?.parts.length !== known?.zfs?.parts.length;
+    if (!isNew && !hasGrown && state !== 'undeletable' && (retention === undefined || known.retention !== undefined)) return;
     const problem = trouble && { summary: `${describeCopy(copy)} ${trouble.what}`, nextStep: trouble.remedy };
     if (isNew && problem !== undefined) await this.warn(problem.summary, problem.nextStep);
-    const check = { run, atMs, state, ...omitUndefined({ name, backup, problem, retention }) };
+    const check = { run, atMs, state, ...omitUndefined({ name, backup, zfs, problem, retention }) };
     await this.context.record({ type: 'copy.checked', subject: this.#before.title, copy: check });
   }
 

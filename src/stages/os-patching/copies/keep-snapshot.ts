@@ -67,6 +67,7 @@ export function probeStayingSnapshot({ tracker, verdict: { copy, reason, untilMs
           yes: true,
           detail: `kept until ${reason === 'restart' ? 'its restart' : formatZonedDateTime(untilMs)}, so that the update can be taken back`,
         };
+  if (reason === 'save-base') return { yes: true, detail: 'kept, because the save cannot be read without it' };
   const replaced = tracker.listSurplus().at(-1);
   const why = reason === 'failure' ? 'the update command failed' : 'the guest may not work';
   return { yes: true, detail: `${replaced === undefined ? 'kept' : `replaces ${describeCopy(replaced)}`}, because ${why}` };

@@ -7,7 +7,7 @@ import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.
 import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import { findExpiryMs, isSavedSnapshotName, type GuestCopy } from '../../../model/records/guest-copy.ts';
+import { findExpiryMs, isSavedSnapshotName, isSnapshotCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import type { Argv } from '../../../ports/shell.ts';
 import { readSystemdJobState, removeSystemdJob, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import {
@@ -37,7 +37,7 @@ export interface HostedGuest {
 
 export async function identifySnapshots(tracker: CopyTracker, { hostShell, guest }: HostedGuest): Promise<void> {
   const names = await runQuery(hostShell, guestSnapshotsQuery(guest));
-  const expected = tracker.list().filter(({ backup }) => backup === undefined);
+  const expected = tracker.list().filter(isSnapshotCopy);
   for (const copy of expected) if (names.every((name) => name !== copy.name)) await tracker.record(copy, 'gone');
   for (const name of names) {
     const [run, known] = [findRunOfSnapshot(name), expected.find((copy) => copy.name === name)];

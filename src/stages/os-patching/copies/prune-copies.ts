@@ -15,7 +15,7 @@ import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.t
 import { isSkippedAsUpToDate } from '../../../model/plan/plan.ts';
 import { findPlannedBackup } from '../../../model/plan/protection.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { isOwnCopy, isSameCopy, isRemainingBackup, type GuestCopy } from '../../../model/records/guest-copy.ts';
+import { isOwnCopy, isSameCopy, isRemainingBackup, outlivesGuest, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
 import type { HealthProblem } from '../../../model/health/health.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
@@ -142,7 +142,7 @@ async function forgetBackupsOfDestroyedGuests(storages: readonly string[], conte
     }
   const forget = (record: MachineRecord): readonly MachineRecord[] => {
     if (record.isGone !== true) return [record];
-    const copies = (record.copies ?? []).filter((copy) => isRemainingBackup(copy) && !ended.has(copy.name));
+    const copies = (record.copies ?? []).filter((copy) => outlivesGuest(copy) && !ended.has(copy.name));
     return copies.length === 0 ? [] : [{ ...record, copies }];
   };
   if (ended.size > 0) await updateMachineRecords(ports, (records) => records.flatMap(forget), cluster);

@@ -26,6 +26,9 @@ import { assessRestore } from '../restore/assess-restore.ts';
 import { getCopyKind, isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { estimateBackupS, getRequestedSaveLimitMs } from '../../../gates/rollback/save-before-rollback.ts';
 import { describeRollbackSave, describeSaveDuration } from '../../../model/plan/rollback-save.ts';
+import { listOwnNewerSnapshots } from '../../../gates/rollback/rollback-storage.ts';
+import { listGuestStorages } from '../storage/read-pools.ts';
+import { readRollbackStorages } from '../storage/storage-readiness.ts';
 
 export async function planRequestedRollback(
   rollback: GuestRollback,
@@ -64,6 +67,8 @@ export async function planRequestedRollback(
     buildStep('look', 'reading what worked before the update'),
     ...listRollbackSteps(buildStep, buildStep('roll-back', 'a person has asked for it'), guest.ha !== undefined),
   ];
+  const storages = restore === undefined ? listGuestStorages(guest, cluster, runtime.ports.shell) : [];
+  const newer = listOwnNewerSnapshots(await readRollbackStorages({ guest, storages }), snapshot);
   const isStopped = valueOrDefault(guest.status, undefined)?.kind === 'stopped';
   const plannedWork = [
     `goes back to ${getCopyKind(snapshot)} ${snapshot}, from before ${runs.length === 1 ? 'its last update' : `its last ${runs.length} runs`}`,
@@ -74,6 +79,7 @@ export async function planRequestedRollback(
     ...(restore === undefined ? [] : describeRestoreWork(restore, guest)),
     describeRollbackSave(save),
     ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
+    ...newer.map((name) => `loses proxroll's newer snapshot ${name}, because its storage can only return to the newest one`),
     isStopped ? 'is stopped now, and will be started and verified' : 'is shut down, started again and verified',
     ...describeLaterRuns(rollback),
   ];

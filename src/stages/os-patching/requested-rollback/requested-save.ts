@@ -26,13 +26,13 @@ export async function planRequestedSave(
 ): Promise<AssessedSave> {
   if (skipsSave) return declinedSave;
   const settings = getGuestSettings(runtime.config, guest);
-  if (!isBackupName(snapshot)) return planRollbackSave(guest, settings, cluster, runtime);
+  if (!isBackupName(snapshot)) return planRollbackSave(guest, settings, cluster, runtime, snapshot);
   // A volume that the restore leaves alone is not missing from the save.
   const restore = await assessRestore(guest, snapshot, cluster, runtime);
   const untouched =
     restore.kind === 'possible' ? restore.untouched.filter((one) => !isInBackup(guest.kind, one)).map(({ key }) => key) : [];
   const config = mapQueryResult(guest.config, (all) => ({ ...all, volumes: all.volumes.filter(({ key }) => !untouched.includes(key)) }));
-  return planRollbackSave({ ...guest, config }, settings, cluster, runtime, 'a restore would destroy a second snapshot');
+  return planRollbackSave({ ...guest, config }, settings, cluster, runtime, snapshot);
 }
 
 /** Refuses a rollback that cannot be saved, so that the person chooses between a remedy and `--no-save` before the guest stops. */

@@ -25,12 +25,13 @@ import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { listHeldCopies } from '../../../model/copies/held-copies.ts';
 import { readBackupOfLastTurn, resolveRestore } from './requested-restore.ts';
-import { type GuestWithStorages, assessRollbackOnStorages } from '../storage/storage-readiness.ts';
+import { type GuestWithStorages, assessRollbackOnStorages, listOwnSnapshots } from '../storage/storage-readiness.ts';
 import { listNewerSnapshotRemovals } from '../rollback/manual-rollback.ts';
 import { readZfsSnapshotsWithHolds } from '../storage/zfs-volumes.ts';
 import { describeCopy, type GuestCopy, isSavedState } from '../../../model/records/guest-copy.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { findSaveObstacle } from './requested-save.ts';
+import { isDeletedByRollback } from '../../../gates/rollback/rollback-storage.ts';
 
 export async function resolveGuestRollback(
   runtime: Runtime,
@@ -145,7 +146,9 @@ async function findStorageObstacle(rollback: GuestRollback, current: GuestWithSt
     createRollbackFinding(title, `${title} cannot be rolled back now`, verdict.why, rich`${remedy}; then: ${retry}`);
   if (verdict.kind !== 'newer-snapshots') return refuse(verdict.kind === 'unknown' ? 'check that storage' : verdict.remedy);
   const { guest, storages } = current;
-  const removals = listNewerSnapshotRemovals(guest, snapshot, await readZfsSnapshotsWithHolds(guest, storages, snapshot));
+  const zfs = await readZfsSnapshotsWithHolds(guest, storages, snapshot);
+  const staying = zfs.filter((one) => one.name === snapshot || !isDeletedByRollback(one, listOwnSnapshots(guest)));
+  const removals = listNewerSnapshotRemovals(guest, snapshot, staying);
   const remedy = 'if you can do without them, delete them';
   return refuse(removals.length === 0 ? remedy : rich`${remedy} on ${guest.node}: ${joinText(removals, '; ')}`);
 }

@@ -46,6 +46,7 @@ import { findPlannedSaveGap, findProtectedDataServer } from './own-entry.ts';
 import { adviseOnFailedSave, formatGuestRollbackCommand } from '../../../model/run/guest-rollback.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
+import { findSavedState } from '../saved-state/retrieval-advice.ts';
 
 /**
  * Returns the age of the guest's snapshot. The age is measured from the first attempt of the snapshot step, because that attempt may have
@@ -219,7 +220,10 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   }
   if (name === undefined) return [];
   const kept: Cause = { code: 'copy.kept', copy: name, headline: `snapshot ${name} was kept` };
-  if (findUnfinishedRollback(context.state(), guest.vmid) !== undefined)
+  const isSaveBase = findSavedState(step.node, context.state())?.zfs !== undefined;
+  const isUnfinished = findUnfinishedRollback(context.state(), guest.vmid) !== undefined;
+  if (isSaveBase && (isUnfinished || isRolledBackToSnapshot(step, context.state()))) return [];
+  if (isUnfinished)
     return [{ ...kept, advice: rich`once the rollback is complete, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
   if (isRolledBackToSnapshot(step, context.state()))
     return [{ ...kept, advice: rich`when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
@@ -240,7 +244,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
       preconditions: listRollbackPreconditions(name, facts),
       advice: rich`to roll back and discard everything written since${formatSnapshotTime(step, name, context)}: ${formatGuestRollbackCommand({ guest: `${guest.vmid}`, snapshot: name })}; or to do that by hand${describeLostSnapshots(name, facts)}, run ${back}`,
     },
-    { ...kept, headline: '', advice: rich`to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}` },
+    ...(isSaveBase ? [] : [{ ...kept, headline: '', advice: rich`to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}` }]),
   ];
 }
 

@@ -21,6 +21,7 @@ import { planRollbackSave, predictRollbackSave } from '../saved-state/plan-save.
 import { findGuest } from '../storage/read-pools.ts';
 import { createUnsavedRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
+import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -113,6 +114,6 @@ async function isSaveBlocked(step: MachineStep, guest: GuestFacts, context: RunC
   if (saving.save !== undefined) return saving.save.kind === 'backup' && (await readBlocker(step, guest, context)) !== undefined;
   const settings = getPlannedSettings(step, context);
   if (typeof settings.backup !== 'string' || (await readBlocker(step, guest, context)) === undefined) return false;
-  const save = await planRollbackSave(guest, settings, context.getClusterState(), context.runtime);
+  const save = await planRollbackSave(guest, settings, context.getClusterState(), context.runtime, getRollbackSnapshotName(step, context));
   return save.kind === 'backup' && findSaveGap({ state: 'planned', save, limitMs: maxAutomaticSaveMs }, { isWaived: false }) === undefined;
 }

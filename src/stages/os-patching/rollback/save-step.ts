@@ -46,6 +46,10 @@ import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { findSaveBlocker } from './save-readiness.ts';
 import { findUnsavedData, hasStartedSinceSave, isSaveWaived, listStartTasks } from './unsaved-data.ts';
+import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
+import { prepareZfsSave, readZfsSaveOfStep, readZfsSaveProgress, startZfsSave } from '../saved-state/make-zfs-save.ts';
+import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
+import { deleteOwnNewerSnapshots } from './newer-snapshots.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -78,7 +82,13 @@ async function planAutomaticSave(step: MachineStep, context: RunContext): Promis
   const cluster = await readCurrentCluster(context);
   const guest = findGuest(cluster, step.guest?.vmid);
   if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
-  const save = await planRollbackSave(guest, getPlannedSettings(step, context), cluster, context.runtime);
+  const save = await planRollbackSave(
+    guest,
+    getPlannedSettings(step, context),
+    cluster,
+    context.runtime,
+    getRollbackSnapshotName(step, context),
+  );
   const blocker = save.kind === 'backup' ? findSaveBlocker(step, context) : undefined;
   return blocker === undefined ? save : { kind: 'none', why: blocker, remedy: 'wait until that has ended' };
 }
@@ -99,7 +109,7 @@ function assertGateOpen(progress: SaveProgress, step: MachineStep, context: RunC
 function getSave(step: MachineStep, context: RunContext): RollbackSave {
   if (step.save !== undefined) return step.save;
   const { kind, storage, leftOut, why } = getStepRecoveryData(context.state(), getSiblingStepId(step, 'shut-down')) ?? {};
-  if (kind === 'snapshot') return { kind };
+  if (kind === 'snapshot' || kind === 'zfs') return { kind };
   if (kind === 'backup' && typeof storage === 'string' && typeof leftOut === 'object') return { kind, storage, leftOut };
   if (kind === 'none' && typeof why === 'string') return { kind, why };
   throw new Error(`nothing has decided how ${step.node} is saved`);
@@ -134,11 +144,17 @@ export const saveStateHandler = defineGuestJobStep(
       if (tool.job.kind === 'working') return;
       assertSavePossible(save, step, context);
       if (save.kind === 'none') return;
+      if (save.kind === 'zfs' && !(await wrapQueryErrorAsStepNotStarted(prepareZfsSave(step, context)))) return;
       if (!(await wrapQueryErrorAsStepNotStarted(prepareGuest(step, tool, context)))) return;
+      if (save.kind === 'zfs') return startZfsSave(step, context);
       const refusal = await startCopy(step, toCopyOrder(save, step, tool, context), context);
       (context.perRun.saveRefusals ??= new Map()).set(step.id, refusal);
     },
-    satisfied: probeSave,
+    satisfied: async (step, tool, context) => {
+      const [result, target] = [await probeSave(step, tool, context), context.state().guestRollback?.snapshot];
+      if (result.yes && target !== undefined && !isBackupName(target)) await deleteOwnNewerSnapshots(step, tool, target, context);
+      return result;
+    },
     onTimeout: createPauseOnTimeoutHandler(
       'protect.failed',
       (node, inTime) => `${node} was not rolled back, because its present state was not saved${inTime}`,
@@ -168,12 +184,14 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
   if (save.kind === 'none') return { yes: true, detail: `not saved, because ${save.why}` };
   const refusal = context.perRun.saveRefusals?.get(step.id);
   const progress =
-    refusal === undefined
-      ? await readCopyProgress(step, toCopyOrder(save, step, tool, context), context)
-      : ({ kind: 'failed', failure: refusal } as const);
+    refusal !== undefined
+      ? ({ kind: 'failed', failure: refusal } as const)
+      : save.kind === 'zfs'
+        ? await readZfsSaveProgress(step, getSaveLimitMs(step, context), context)
+        : await readCopyProgress(step, toCopyOrder(save, step, tool, context), context);
   switch (progress.kind) {
     case 'absent':
-      return { yes: false, evidence: `the ${save.kind} does not exist yet`, again: true };
+      return { yes: false, evidence: `the ${save.kind === 'zfs' ? 'save' : save.kind} does not exist yet`, again: true };
     case 'working':
       return progress.result;
     case 'failed': {
@@ -185,7 +203,11 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
       const { run, lastAtMs } = context.state();
       const retention = { reason: 'saved-state', untilMs: lastAtMs + savedStateLifetimeMs } as const;
       const place =
-        save.kind === 'backup' ? { backup: { storage: save.storage, leftOut: save.leftOut, node: tool.hostShell.host.name } } : {};
+        save.kind === 'backup'
+          ? { backup: { storage: save.storage, leftOut: save.leftOut, node: tool.hostShell.host.name } }
+          : save.kind === 'zfs'
+            ? await readZfsSaveOfStep(step, context)
+            : {};
       const copy = { run, atMs: getStepStartMs(step, context), name: progress.name, state: 'kept', retention, ...place } as const;
       await (await CopyTracker.open(step.node, context)).record(copy, 'kept');
       return { yes: true, detail: progress.name };
@@ -194,7 +216,7 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
 }
 
 function toCopyOrder(
-  save: Exclude<RollbackSave, { kind: 'none' }>,
+  save: Exclude<RollbackSave, { kind: 'none' | 'zfs' }>,
   step: MachineStep,
   tool: GuestJobTargetAndState,
   context: RunContext,
@@ -204,7 +226,7 @@ function toCopyOrder(
     : { kind: 'backup', purpose: 'saved-state', storage: save.storage, limitMs: getSaveLimitMs(step, context) };
 }
 
-function describeSaveFailure(kind: CopyOrder['kind'], { code, why }: CopyFailure): string {
+function describeSaveFailure(kind: RollbackSave['kind'], { code, why }: CopyFailure): string {
   return code === 'failed' ? `its ${kind === 'snapshot' ? 'second snapshot' : 'backup'} failed: ${why}` : why;
 }
 

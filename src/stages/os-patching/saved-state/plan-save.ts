@@ -14,6 +14,8 @@ import { queryBackups, queryExcludedPaths } from '../backup/plan-backup.ts';
 import { listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
 import { assessSecondSnapshotOnStorages } from '../storage/storage-readiness.ts';
 import { measureSave } from './measure-save.ts';
+import { measureZfsSave } from './measure-zfs-save.ts';
+import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 
 type Settings = Pick<MachineSettings, 'backup'>;
 type PlanRuntime = Pick<Runtime, 'ports' | 'config'>;
@@ -25,21 +27,45 @@ export async function predictRollbackSave(
   cluster: ClusterState,
   { ports }: PlanRuntime,
 ): Promise<AssessedSave> {
-  const obstacle = await findLinearStorage(listGuestStorages(guest, cluster, ports.shell));
+  const storages = listGuestStorages(guest, cluster, ports.shell);
+  if (isAllOnZfs(storages)) return { kind: 'zfs' };
+  const obstacle = await findLinearStorage(storages);
   return obstacle === undefined ? { kind: 'snapshot' } : predictSaveByBackup(guest, settings, cluster, obstacle);
 }
 
-/** @param snapshotObstacle - Set if the caller knows that a second snapshot would not survive the rollback. */
+/** @param target - The snapshot or backup to which the guest goes back. Without it, that is a snapshot which has not been taken yet. */
 export async function planRollbackSave(
   guest: GuestFacts,
   settings: Settings,
   cluster: ClusterState,
-  { ports, config }: PlanRuntime,
-  snapshotObstacle?: string,
+  runtime: PlanRuntime,
+  target?: string,
 ): Promise<AssessedSave> {
-  const storages = listGuestStorages(guest, cluster, ports.shell);
-  const obstacle = snapshotObstacle ?? (await findLinearStorage(storages)) ?? (await assessSecondSnapshotOnStorages(storages));
-  if (obstacle === undefined) return { kind: 'snapshot' };
+  const planBackup = (obstacle: string): Promise<AssessedSave> => planSaveByBackup(guest, settings, cluster, runtime, obstacle);
+  if (target !== undefined && isBackupName(target)) return planBackup('a restore would destroy a second snapshot');
+  const storages = listGuestStorages(guest, cluster, runtime.ports.shell);
+  if (isAllOnZfs(storages)) {
+    const save = target === undefined ? ({ kind: 'zfs' } as const) : await measureZfsSave(guest, target, cluster, runtime.ports.shell);
+    if (save.kind !== 'none') return save;
+    const backup = await planBackup(save.why);
+    return backup.kind === 'backup' && backup.leftOut.length === 0 ? backup : save;
+  }
+  const obstacle = (await findLinearStorage(storages)) ?? (await assessSecondSnapshotOnStorages(storages));
+  return obstacle === undefined ? { kind: 'snapshot' } : planBackup(obstacle);
+}
+
+function isAllOnZfs(storages: readonly GuestStorage[]): boolean {
+  return storages.length > 0 && storages.every(({ row }) => row?.plugin === 'zfspool');
+}
+
+/** @param obstacle - What forbids a quicker save. */
+async function planSaveByBackup(
+  guest: GuestFacts,
+  settings: Settings,
+  cluster: ClusterState,
+  { ports, config }: PlanRuntime,
+  obstacle: string,
+): Promise<AssessedSave> {
   const save = predictSaveByBackup(guest, settings, cluster, obstacle);
   if (save.kind !== 'backup') return save;
   const existing = await queryBackups(guest, save.storage, cluster, ports);

@@ -19,6 +19,8 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getSaveKind } from '../../../model/copies/saves.ts';
 import type { Shell } from '../../../ports/shell.ts';
+import { getZfsSaveBase } from '../../../model/guests/zfs-save.ts';
+import { planZfsContainerRetrieval, planZfsVmRetrieval } from './zfs-retrieval.ts';
 
 export function findSavedState(title: string, { run, copyChecks = [] }: RunState): CopyCheck | undefined {
   return copyChecks.find(({ subject, copy }) => subject === title && copy.run === run && isSavedState(copy))?.copy;
@@ -53,9 +55,14 @@ export async function listSavedStateNotes(step: MachineStep, context: RunContext
   const site = { cluster, shell: context.runtime.ports.shell };
   const { retrieval, cleanUp } = await adviseOnRetrieval({ ...saved, name }, { ...facts, facts }, site);
   const lacks = backup === undefined || backup.leftOut.length === 0 ? '' : `, without ${formatShortList(backup.leftOut)}`;
+  const base = saved.zfs === undefined ? '' : `, and needs snapshot ${getZfsSaveBase(saved.zfs)}`;
   const note = { code: 'copy.kept', copy: name } as const;
   return [
-    { ...note, headline: `${describeCopy(saved)} keeps its state from before the rollback until you delete it${lacks}`, advice: retrieval },
+    {
+      ...note,
+      headline: `${describeCopy(saved)} keeps its state from before the rollback until you delete it${lacks}${base}`,
+      advice: retrieval,
+    },
     { ...note, headline: '', advice: cleanUp },
   ];
 }
@@ -83,7 +90,17 @@ function planRetrieval(save: NamedSave, guest: SavedGuest, site: RetrievalSite):
       return planCopy(guest, save.name, false, site);
     case 'backup':
       return planCopy(guest, save.name, true, site);
+    case 'zfs':
+      return Promise.resolve(planZfsRetrieval(save, guest));
   }
+}
+
+function planZfsRetrieval({ name, zfs }: NamedSave, guest: SavedGuest): Retrieval {
+  if (zfs === undefined) throw new Error(`${name} is no save on ZFS`);
+  const folder = `/mnt/saved-${guest.vmid}`;
+  return guest.kind === 'qemu'
+    ? { purpose: 'to get it as a new VM without a network, which is safe to start', isThin: true, ...planZfsVmRetrieval(name, zfs, guest) }
+    : { purpose: `to read its files in ${folder}`, isThin: true, ...planZfsContainerRetrieval(name, zfs, guest, folder) };
 }
 
 function getOwnShell({ cluster, shell }: RetrievalSite): HostShell {

@@ -13,7 +13,7 @@ import {
 } from '../../../gates/rollback/rollback-storage.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
-import { guestSnapshotsQuery } from '../clients/guest-snapshots.ts';
+import { guestSnapshotsQuery, isSnapshotBeforeUpdate } from '../clients/guest-snapshots.ts';
 import { findGuest, listGuestStorages, readCurrentCluster, readPoolState, readThinPoolLimits, type GuestStorage } from './read-pools.ts';
 import { readUsedReservationOnStorage, readZfsSnapshotsOnStorage } from './zfs-volumes.ts';
 
@@ -30,12 +30,21 @@ export async function readGuestWithStorages(vmid: number | undefined, context: R
   return { guest, storages: listGuestStorages(guest, cluster, context.runtime.ports.shell) };
 }
 
-export async function assessRollbackOnStorages({ guest, storages }: GuestWithStorages, snapshot: string): Promise<RollbackStorageVerdict> {
+export async function assessRollbackOnStorages(current: GuestWithStorages, snapshot: string): Promise<RollbackStorageVerdict> {
+  return assessRollbackStorages(await readRollbackStorages(current), snapshot);
+}
+
+export function listOwnSnapshots({ config }: GuestFacts): readonly string[] {
+  return valueOrDefault(config, undefined)?.snapshots?.filter(isSnapshotBeforeUpdate) ?? [];
+}
+
+export function readRollbackStorages({ guest, storages }: GuestWithStorages): Promise<readonly RollbackStorage[]> {
   const read = async (storage: GuestStorage): Promise<RollbackStorage> => {
     const state = await readPoolState(storage);
-    return { ...state, requirements: state.condition.known ? await readRequirements(guest, storage, state) : [] };
+    const requirements = state.condition.known ? await readRequirements(guest, storage, state) : [];
+    return { ...state, requirements, ownSnapshots: listOwnSnapshots(guest) };
   };
-  return assessRollbackStorages(await Promise.all(storages.map(read)), snapshot);
+  return Promise.all(storages.map(read));
 }
 
 /** Returns what forbids a second snapshot. A storage that cannot be read is left to `assessRollbackOnStorages`, which comes before it. */

@@ -22,7 +22,6 @@ import {
 } from '../../../../../model/migration/host-paths.ts';
 import { isOnNewerRelease } from '../../../../../model/migration/release-obstacles.ts';
 import { knownValue, mapQueryResult, valueOrDefault } from '../../../../../model/query-result.ts';
-import { isSavedSnapshotName } from '../../../../../model/records/guest-copy.ts';
 import { formatList } from '../../../../../model/text/format.ts';
 import { withPendingPackages } from '../../../../../model/cluster/node-versions.ts';
 import { findVersionObstacles } from '../../../../../model/migration/version-obstacles.ts';
@@ -30,7 +29,7 @@ import { doCanariesBlockRunOf } from '../canaries.ts';
 import { getPurpose } from '../../../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../../../config/run-config.ts';
 import { cmd, rich, type RichText } from '../../../../../model/text/rich-text.ts';
-import { adviseOnBlockingSaves } from '../../../../../model/copies/saves.ts';
+import { adviseOnBlockingSaves, isSnapshotOfSave } from '../../../../../model/copies/saves.ts';
 
 /** The facts that decide whether a guest can migrate. */
 export interface MigrationFacts {
@@ -126,7 +125,8 @@ function deleteSnapshots({ guest, cluster }: MigrationFacts, { snapshots = [] }:
   if (snapshots.length === 0) return [];
   const apply = editGuest(() => ({ snapshots: [], heldImages: [] }));
   const lasting = listLastingSnapshots(guest, cluster);
-  if (lasting.length === 0 || !lasting.every(isSavedSnapshotName)) return [{ action: 'delete the snapshots', cost: 'destructive', apply }];
+  if (lasting.length === 0 || !lasting.every((name) => isSnapshotOfSave(guest.vmid, name, cluster)))
+    return [{ action: 'delete the snapshots', cost: 'destructive', apply }];
   // That command asks first, so it is safe to advise.
   return [{ action: adviseOnBlockingSaves(guest.vmid), cost: 'small', apply }];
 }
