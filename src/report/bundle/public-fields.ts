@@ -32,7 +32,7 @@ const fieldsByClass: Readonly<Record<Exclude<FieldClass, 'private'>, string>> = 
     unknownGroups volumes.key mapped.key needs.key services.* series.* groupFlags.* bootOnce.by trial.by steps.by insteadOf.by cves
     daemons.id cephDaemons.id dataServer retention.reason rollbackMode skips failedReplicationJobs`,
   message: `
-    added answers awaited brokenMachines rolledBackMachines byHand cannotMove corosyncLinks detail dpkgAudit failure gets kernelErrors left lift next note origin outstanding
+    added answers awaited brokenMachines rolledBackMachines rollbackLimit byHand cannotMove corosyncLinks detail dpkgAudit failure gets kernelErrors left lift next note origin outstanding
     precondition probes problem rebootReasons refused seen stays takesBack undone unheard unknownBecause unseen wave what why withoutSave
     withoutSnapshot sizeUnknownBecause undoes.description condition.pools condition.root condition.storages shutdownFallbacks.* uri
     findings.id findings.subject accepted.id acceptable.id acceptable.subject remembered.pools remembered.root remembered.storages
