@@ -35,7 +35,7 @@ export class SimVolumeContents {
   readonly #notedUntilMs = new Map<SimGuest, number>();
   readonly #otherCopies: { readonly content: GuestWrite | undefined; readonly isReadable: () => boolean }[] = [];
   #removed: readonly RemovedWrites[] = [];
-  #isPersonActing = false;
+  #personsChanges = 0;
 
   constructor(world: ContentWorld) {
     this.#world = world;
@@ -54,7 +54,7 @@ export class SimVolumeContents {
         this.#contents.set(volume, content);
         const isInUse = (write: GuestWrite): boolean => [...this.#contents.values()].some((other) => holdsWrite(other, write));
         this.#removed = this.#removed.filter((removed) => !holdsWrite(content, removed.last));
-        if (last !== undefined && !this.#isPersonActing && !isInUse(last))
+        if (last !== undefined && !this.isPersonActing && !isInUse(last))
           this.#removed = [...this.#removed, { volume, guest, last, atMs: this.#world.timers.now() }];
       },
     };
@@ -98,21 +98,44 @@ export class SimVolumeContents {
     this.#otherCopies.push({ content, isReadable });
   }
 
-  /** Notes that a person begins to delete something. The returned function ends that, and forgets the writes that have gone meanwhile. */
-  beginPersonsChange(): () => void {
+  /** True while a person's command is at work. */
+  get isPersonActing(): boolean {
+    return this.#personsChanges > 0;
+  }
+
+  /** Runs a command with which a person has told proxroll to delete copies. */
+  async deleteOnRequest<T>(work: () => Promise<T>): Promise<T> {
+    const end = this.#beginPersonsChange();
+    return work().finally(end);
+  }
+
+  /** Returns whether a write would be lost without this snapshot, because it holds the write or a copy depends on it. */
+  isSnapshotNeeded({ volumes }: SimGuest, name: string): boolean {
+    const lost = this.#listUnheld().length;
+    const before = [...volumes.values()].map((volume) => ({ volume, snapshots: volume.snapshots }));
+    for (const { volume, snapshots } of before) volume.snapshots = snapshots.filter((snapshot) => snapshot.name !== name);
+    const isNeeded = this.#listUnheld().length > lost;
+    for (const { volume, snapshots } of before) volume.snapshots = snapshots;
+    return isNeeded;
+  }
+
+  /** The returned function ends the change, and forgets the writes that have gone meanwhile. */
+  #beginPersonsChange(): () => void {
     const lost = this.#listUnheld();
-    return () => this.forget(this.#listUnheld().filter((removed) => !lost.includes(removed)));
+    this.#personsChanges++;
+    return () => {
+      this.#personsChanges--;
+      this.forget(this.#listUnheld().filter((removed) => !lost.includes(removed)));
+    };
   }
 
   /** Runs a change that may delete or reset something. proxroll answers for it unless a person has made it. */
   change<T>(isByPerson: boolean, apply: () => T): T {
-    if (!isByPerson || this.#isPersonActing) return apply();
-    const end = this.beginPersonsChange();
-    this.#isPersonActing = true;
+    if (!isByPerson || this.isPersonActing) return apply();
+    const end = this.#beginPersonsChange();
     try {
       return apply();
     } finally {
-      this.#isPersonActing = false;
       end();
     }
   }

@@ -28,8 +28,11 @@ export function checkBackupsKept(history: RunHistory): string | undefined {
     if (by !== 'proxroll') return undefined;
     if (owner === 'user') return `the user's backup ${volid} was ${how}`;
     const removed = world.backups.listAt(index).find((backup) => world.backups.getVolid(backup) === volid);
-    if (removed === undefined || isExpiredSavedState(removed, facts[index]?.atMs ?? 0)) return undefined;
-    const others = world.backups.listAt(index).filter((other) => other !== removed && other.vmid === vmid && other.owner === 'proxroll');
+    if (removed === undefined) return undefined;
+    if (isSave(removed)) return `the save ${volid} was ${how}, but not by a person`;
+    const others = world.backups
+      .listAt(index)
+      .filter((other) => other !== removed && other.vmid === vmid && other.owner === 'proxroll' && !isSave(other));
     const turns = listChangingTurns(vmid, index, history);
     const [firstOpen] = turns.slice(turns.map(({ hasFailed }) => hasFailed).lastIndexOf(false) + 1);
     const isLastBefore = (atMs: number): boolean =>
@@ -46,9 +49,9 @@ export function checkBackupsKept(history: RunHistory): string | undefined {
   });
 }
 
-/** What a rollback has saved holds the damage, so it is no way back. It is promised for a week, give or take the length of a run. */
-function isExpiredSavedState({ notes = '', atMs }: SimBackup, nowMs: number): boolean {
-  return notes.startsWith('before the rollback of ') && nowMs - atMs >= 167 * 3_600_000;
+/** What a rollback has saved holds the damage, so it is no way back. */
+export function isSave({ notes = '' }: SimBackup): boolean {
+  return notes.startsWith('before the rollback of ');
 }
 
 /** A backup loses its protection only for its deletion. */

@@ -394,7 +394,8 @@ export class SimulatedProgram {
       demo: () => Promise.reject(new Error('no demo here')),
       ...person,
     };
-    return runValidatedCli(this.startedByTimer ? argv : addSchedule(argv, this.schedule), environment);
+    const run = (): Promise<ExitCode> => runValidatedCli(this.startedByTimer ? argv : addSchedule(argv, this.schedule), environment);
+    return argv[0] === 'saves' && argv.includes('--delete') ? this.world.contents.deleteOnRequest(run) : run();
   }
 }
 

@@ -21,6 +21,7 @@ import { scenarioActionSchema } from '../../sim/scenario/action-schema.ts';
 import { drawBadKernel, drawCanaries } from './bad-updates.ts';
 import { drawCanaryBackups, drawUpgradedCanaryNode } from './canaries.ts';
 import { drawBackupFaults } from './backups.ts';
+import { drawSaveFaults } from './saves.ts';
 import { drawBrokenReturn } from './returns.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { drawHaServiceUpdate } from './ha-updates.ts';
@@ -89,6 +90,7 @@ function generateScenario(seed: number): GeneratedScenario {
       ...drawBadKernel(seed, uniformWorld),
       ...drawBrokenReturn(seed, uniformWorld),
       ...drawBackupFaults(seed, uniformWorld),
+      ...drawSaveFaults(seed, uniformWorld),
       ...(start.approved === 'stored' ? drawChangesAfterApproval(seed, uniformWorld) : []),
     ],
     world = uniformWorld,

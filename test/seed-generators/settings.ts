@@ -15,6 +15,7 @@ import {
   patchStorageGuest,
 } from './servers.ts';
 import { addBackupSettings } from './backups.ts';
+import { addGuestToSave } from './saves.ts';
 import { useSelectors } from './selectors.ts';
 import { addNegativeHaRules, offerPve93 } from './proxmox.ts';
 import { addFstabShare, addFullPools, addQdeviceRouter, addStorageRouter, addTightPools } from './underneath.ts';
@@ -507,6 +508,7 @@ const settings: Readonly<Record<string, Setting>> = {
   'reboot: always for guests and machines': { chance: 0.15, set: restartAfterEveryUpgrade },
   'upgrade: command': { chance: 0.15, set: leaveToUpdateCommands },
   backup: { chance: 0.15, set: (drawn, stream) => addBackupSettings(drawn, stream, drawOperatingSystem) },
+  saves: { chance: 0.2, set: addGuestToSave },
   // This comes last, because the other settings write the keys that it translates.
   selectors: { chance: 0.35, set: useSelectors },
 };

@@ -8,7 +8,7 @@ export interface Advice {
 }
 
 const viewPattern =
-  /^proxroll (?:(?:status|report|plan|check|changes|explain|history|guests|config check)\b|updates(?!.* --accept)|reject(?: --machine \S+)?$)/;
+  /^proxroll (?:(?:status|report|plan|check|changes|explain|history|guests|config check)\b|updates(?!.* --accept)|saves(?!.* --delete)|reject(?: --machine \S+)?$)/;
 /** These give up on the problem instead of solving it. */
 const resignationPattern = /^proxroll (?:dismiss|cancel|hold)\b| --accept\b/;
 

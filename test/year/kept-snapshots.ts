@@ -5,7 +5,6 @@ import { dayMs, hourMs } from './local-time.ts';
 import { holdsAt, includesMachine, type Observations } from './observations.ts';
 
 const keptMs = 3 * dayMs;
-const savedMs = 7 * dayMs;
 /** The simulated timers look at 05:02 and 06:25, and the judge at noon. */
 const graceMs = 6 * hourMs;
 
@@ -46,10 +45,7 @@ export class KeptSnapshotJudge {
       const kept = this.#listKept(guest);
       for (const name of kept) this.seen.keptSnapshots.add(`${guest.vmid} ${name}`);
       const isOlder = (name: string, limitMs: number): boolean => atMs - this.#getSeenAtMs(guest, name) > limitMs + graceMs;
-      const outlived = [
-        ...kept.filter((name, index) => isOlder(name, keptMs) || index < kept.length - 2),
-        ...guest.snapshots.filter((name) => name.endsWith('-saved') && isOlder(name, savedMs)),
-      ];
+      const outlived = kept.filter((name, index) => isOlder(name, keptMs) || index < kept.length - 2);
       for (const name of outlived) this.seen.outlivedSnapshots.push({ atMs, text: `${guest.title} still has ${name}` });
       for (const { storage } of kept.length === 0 ? [] : guest.disks) {
         const { usedBytes, totalBytes } = world.storages.getUsage(storage, world.node(guest.node));
@@ -65,11 +61,14 @@ export class KeptSnapshotJudge {
     return atMs;
   }
 
-  /** The snapshot of an update that has gone wrong is held for as long as it is needed. */
+  /** The snapshot of an update that has gone wrong is held for as long as it is needed, and one that a save needs until a person deletes it. */
   #listKept(guest: SimGuest): readonly string[] {
     const faults = this.seen.conditions.filter(({ kind, machine }) => (kind === 'damage' || kind === 'failure') && machine === guest.title);
     return guest.snapshots.filter(
-      (name) => /^proxroll-.*(?<!-saved)$/.test(name) && !faults.some((fault) => holdsAt(fault, this.#getSeenAtMs(guest, name), hourMs)),
+      (name) =>
+        /^proxroll-.*(?<!-saved)$/.test(name) &&
+        !this.life.world.contents.isSnapshotNeeded(guest, name) &&
+        !faults.some((fault) => holdsAt(fault, this.#getSeenAtMs(guest, name), hourMs)),
     );
   }
 

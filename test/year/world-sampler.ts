@@ -1,5 +1,6 @@
 /** Reads from the simulated world which guests are broken, which fixes are not in use, and how many copies proxroll keeps. */
 import type { SimGuest } from '../../sim/guests/guest.ts';
+import { isSave } from '../../sim/invariants/backups.ts';
 import { ownerSnapshot } from './events/guests.ts';
 import { FixTracker, type PatchPolicy } from './fix-tracker.ts';
 import type { EndEvent, Life } from './life.ts';
@@ -41,11 +42,13 @@ export class WorldSampler {
     this.#track('circumstance', 'has no recent backup', lacksBackup, ({ title, node }) => ({ preventsUpdate: [title, node] }));
   }
 
+  /** Saves are left out, because only a person deletes them. */
   sampleCopies(): void {
-    const { guests, backups, timers } = this.life.world;
-    const ownBackups = backups.all.filter(({ owner }) => owner === 'proxroll');
-    for (const { vmid, title, snapshots } of guests.all) {
-      const snapshotCount = snapshots.filter((name) => name !== ownerSnapshot).length;
+    const { guests, backups, timers, contents } = this.life.world;
+    const ownBackups = backups.all.filter((backup) => backup.owner === 'proxroll' && !isSave(backup));
+    for (const guest of guests.all) {
+      const { vmid, title, snapshots } = guest;
+      const snapshotCount = snapshots.filter((name) => name !== ownerSnapshot && !contents.isSnapshotNeeded(guest, name)).length;
       const value = snapshotCount + ownBackups.filter((backup) => backup.vmid === vmid).length;
       const text = `${title} has ${snapshotCount} snapshots and ${value - snapshotCount} backups`;
       if (value > (this.seen.copies.get(title)?.value ?? 0)) this.seen.copies.set(title, { atMs: timers.now(), value, text });

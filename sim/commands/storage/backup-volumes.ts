@@ -46,7 +46,7 @@ export function deleteStoredBackup(process: SimProcess, volid: string): number {
   if (backup?.isProtected === true) return failTask(`cannot remove protected volume '${volid.slice(storage.length + 1)}' on '${storage}'`);
   if (backup === undefined && settings.type === 'pbs') return failTask(`snapshot of '${volid}' does not exist`);
   if (backup === undefined) process.err(`disk image '${volid}' does not exist`);
-  else world.backups.remove(backup, 'deleted', world.log.isOperatorTyping ? 'user' : 'proxroll');
+  else world.backups.remove(backup, 'deleted', world.contents.isPersonActing ? 'user' : 'proxroll');
   world.tasks.end(task, 'OK');
   process.out(`Removed volume '${volid}'`);
   return 0;

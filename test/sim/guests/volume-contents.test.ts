@@ -85,3 +85,14 @@ test("another kind of copy counts while it is readable, and a person's later del
   await type('delsnapshot 120 before');
   assert.deepEqual(listLost(), ['tank:subvol-120-disk-0 by ct 120']);
 });
+
+test('a command that deletes saves on request excuses what it deletes, and a snapshot is needed while it alone has a write', async () => {
+  const { world, run, listLost } = setUp('thin');
+  await run(...stop, 'pct snapshot 120 saved', rollBack);
+  assert.deepEqual(
+    ['before', 'saved'].map((name) => world.contents.isSnapshotNeeded(world.guest(120), name)),
+    [false, true],
+  );
+  await world.contents.deleteOnRequest(() => run('pct delsnapshot 120 saved'));
+  assert.deepEqual(listLost(), []);
+});
