@@ -1,7 +1,4 @@
 /** Rolls back a guest whose client writes to SQLite all the time, and retrieves the discarded rows with the commands that proxroll prints. */
-import { simulatedPrograms } from '../../../sim/commands/index.ts';
-import type { SimProcess } from '../../../sim/hosts/process.ts';
-import { sqliteHeaderScript } from '../../../src/stages/os-patching/clients/database-files.ts';
 import { SimulatedProgram } from '../../../test/cli/simulated-program.ts';
 import type { Verdict } from '../../verification/verdict.ts';
 import type { VmHost } from '../../vm/host.ts';
@@ -65,14 +62,7 @@ async function createProgram(real: RealPool, isSound: boolean): Promise<Simulate
 
 /** Returns the function that detaches the guest and its pool. */
 function attachGuest(guest: SqliteGuest, pool: AttachedPool): () => void {
-  const { world, real } = pool;
-  const simulatedFind = simulatedPrograms['find'];
-  const find = async (process: SimProcess): Promise<number | undefined> => {
-    if (!process.argv.includes(sqliteHeaderScript)) return simulatedFind?.(process);
-    await pool.disturb(async () => process.write(await real.host.run(['find', guest.root, ...process.argv.slice(2)])));
-    return 0;
-  };
-  Object.assign(simulatedPrograms, { find });
+  const { world } = pool;
   world.log.listen(({ event }) => {
     // The last rows arrive right before the stop, so a copy from any earlier moment lacks them.
     if (event.type === 'guest.stopped') void pool.disturb(() => guest.waitForWrites().then(() => guest.stop()));
@@ -81,10 +71,7 @@ function attachGuest(guest: SqliteGuest, pool: AttachedPool): () => void {
     const backup = event.type === 'backup.ended' ? world.backups.all.at(-1) : undefined;
     if (backup !== undefined) void pool.disturb(() => guest.finishBackup(world.backups.getVolid(backup)));
   });
-  return () => {
-    Object.assign(simulatedPrograms, { find: simulatedFind });
-    pool.detach();
-  };
+  return () => pool.detach();
 }
 
 const command = String.raw`(?:lvcreate|lvremove|mount|umount|findmnt|pct) [^;\n]+`;

@@ -8,7 +8,6 @@ import { run } from '../../command.ts';
 import type { VmHost } from '../../vm/host.ts';
 import type { RealPool } from './real-pool.ts';
 
-/** The name has no extension, so that only its header shows what it is. */
 const databaseFile = 'orders';
 
 const clientScript = `#!/bin/sh
