@@ -9,7 +9,7 @@ const hostIsDown: CommandOutcome = { exitCode: 255, stdout: '', stderr: 'the emu
 export class AgentConnection {
   #state: 'booting' | 'ready' | 'closed' = 'booting';
   #lastId = 0;
-  readonly #pending = new Map<string, (outcome: CommandOutcome) => void>();
+  readonly #pending = new Map<string, (outcome: CommandOutcome | undefined) => void>();
 
   constructor(private readonly socket: Socket) {
     readLengthPrefixedMessages(socket, ([id = '', exitCode, stdout = '', stderr = '']) => {
@@ -28,16 +28,16 @@ export class AgentConnection {
     return this.#state === 'ready';
   }
 
-  /** After the timeout, the exit code is 124 and the command is left running, because one that hangs on a disk cannot be killed. */
-  execute(argv: readonly string[], input: string | Buffer, timeoutMs: number): Promise<CommandOutcome> {
+  /** Resolves to `undefined` after the timeout. The command is left running, because one that hangs on a disk cannot be killed. */
+  execute(argv: readonly string[], input: string | Buffer, timeoutMs: number): Promise<CommandOutcome | undefined> {
     if (!this.isReady) return Promise.resolve(hostIsDown);
     const id = String(++this.#lastId);
-    const timer = setTimeout(() => this.#finish(id, { exitCode: 124, stdout: '', stderr: `no result after ${timeoutMs} ms\n` }), timeoutMs);
+    const timer = setTimeout(() => this.#finish(id, undefined), timeoutMs);
     this.socket.write(formatLengthPrefixed([id, input, ...argv]));
-    return new Promise<CommandOutcome>((resolve) => this.#pending.set(id, resolve)).finally(() => clearTimeout(timer));
+    return new Promise<CommandOutcome | undefined>((resolve) => this.#pending.set(id, resolve)).finally(() => clearTimeout(timer));
   }
 
-  #finish(id: string, outcome: CommandOutcome): void {
+  #finish(id: string, outcome: CommandOutcome | undefined): void {
     this.#pending.get(id)?.(outcome);
     this.#pending.delete(id);
   }

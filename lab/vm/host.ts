@@ -11,6 +11,7 @@ import { getStdoutOrThrow, run, type CommandOutcome } from '../command.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import { spawnWithHighPriority, stretchTimeoutMs } from '../machine-load.ts';
 import { AgentConnection } from './agent.ts';
+import { describeHungHost } from './diagnosis.ts';
 import type { VmImage } from './image.ts';
 import { buildQemuCommand, prepareEmulatorTools } from './tools.ts';
 
@@ -39,6 +40,7 @@ export interface VmCommandOptions {
 
 interface QemuProcess {
   readonly kill: () => void;
+  readonly tellMonitor: (command: string) => void;
   /** Resolves with QEMU's error output when it has exited. */
   readonly exited: Promise<string>;
 }
@@ -80,7 +82,7 @@ export class VmHost {
   /**
    * Powers the host on, and resolves when it runs commands.
    *
-   * @throws Error with the end of the console's output if it does not boot.
+   * @throws Error with the console's output if it does not boot.
    */
   async boot(): Promise<void> {
     if (this.isOn) throw new Error('the emulated host is already on');
@@ -91,14 +93,27 @@ export class VmHost {
         return this.#agent?.isReady === true ? true : undefined;
       });
     } catch (error) {
-      throw new Error(`the emulated host did not boot: ${String(error)}\n${(await this.readConsole()).slice(-3_000)}`, { cause: error });
+      throw new Error(`the emulated host did not boot: ${String(error)}\n${await this.describeHang()}`, { cause: error });
     }
   }
 
-  /** Runs a program as root, without a shell. The exit code is 255 if the host is or goes down, and 124 after the timeout. */
+  /**
+   * Runs a program as root, without a shell. The exit code is 255 if the host is or goes down.
+   *
+   * @throws Error with the host's processes, console and blocked tasks after the timeout.
+   */
   async try(argv: readonly [string, ...string[]], options: VmCommandOptions = {}): Promise<CommandOutcome> {
     if (this.#agent === undefined) throw new Error('the emulated host is still booting');
-    return this.#agent.execute(argv, options.input ?? '', stretchTimeoutMs(options.timeoutMs ?? commandTimeoutMs));
+    const timeoutMs = stretchTimeoutMs(options.timeoutMs ?? commandTimeoutMs);
+    const outcome = await this.#agent.execute(argv, options.input ?? '', timeoutMs);
+    if (outcome !== undefined) return outcome;
+    throw new Error(`no result after ${Math.round(timeoutMs / 1_000)} s: ${argv.join(' ')}\n${await this.describeHang()}`);
+  }
+
+  /** Returns the host's processes, and its console with the stacks of the blocked tasks. */
+  describeHang(): Promise<string> {
+    const tellMonitor = (command: string): void => this.#qemu?.tellMonitor(command);
+    return describeHungHost({ agent: this.#agent, tellMonitor, readConsole: () => this.readConsole() });
   }
 
   /**
@@ -147,7 +162,7 @@ export class VmHost {
     const { linux } = image;
     const argv = [
       ...buildQemuCommand(tools, memoryMib, join(this.folder, 'console')),
-      '-no-reboot',
+      ...['-no-reboot', '-monitor', 'stdio'],
       ...(linux === undefined ? [] : ['-kernel', linux.kernel, '-initrd', linux.initrd, '-append', linux.commandLine]),
       // The machine's page cache outlives QEMU, so a power cut loses nothing more if flushes are ignored.
       ...this.disks.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe,discard=unmap`]),
@@ -156,7 +171,9 @@ export class VmHost {
       ...devices,
     ];
     const start = this.options.hasHighPriority === true ? spawnWithHighPriority : spawn;
-    const child = start('/usr/bin/setpriv', ['--pdeathsig', 'KILL', ...argv], { env: tools.env, stdio: ['ignore', 'ignore', 'pipe'] });
+    const child = start('/usr/bin/setpriv', ['--pdeathsig', 'KILL', ...argv], { env: tools.env, stdio: ['pipe', 'ignore', 'pipe'] });
+    // A write fails only if QEMU has exited, which `exited` reports.
+    child.stdin?.on('error', () => child.stdin?.destroy());
     let stderr = '';
     child.stderr?.on('data', (part: Buffer) => (stderr += part.toString()));
     const exited = once(child, 'close').then(async () => {
@@ -164,7 +181,7 @@ export class VmHost {
       this.#qemu = undefined;
       return stderr;
     });
-    this.#qemu = { kill: () => child.kill('SIGKILL'), exited };
+    this.#qemu = { kill: () => child.kill('SIGKILL'), tellMonitor: (command) => child.stdin?.write(`${command}\n`), exited };
     return this.#qemu;
   }
 }

@@ -62,9 +62,12 @@ export async function prepareVmImage(layers: readonly string[] = []): Promise<Vm
   return { disk: join(folder, 'disk'), linux };
 }
 
-/** These options save work under emulation. Programs start nearly twice as fast at fixed addresses. A panic ends QEMU at once. */
+/**
+ * These options save work under emulation. Programs start nearly twice as fast at fixed addresses. A panic ends QEMU at once, and SysRq
+ * shows the tasks of a host that hangs.
+ */
 export const emulatedKernelOptions =
-  'console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check norandmaps init_on_alloc=0 audit=0 preempt=none panic=-1';
+  'console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check norandmaps init_on_alloc=0 audit=0 preempt=none panic=-1 sysrq_always_enabled';
 
 /** Copies the program that runs the lab's commands into a root file system. The host has to start it at each boot. */
 export async function installAgent(root: string): Promise<void> {

@@ -6,14 +6,14 @@ import { bootstrap } from '../rootfs.ts';
 import { buildIntoCache, prepareTools } from '../tools.ts';
 import { prepareVmRoot } from './image.ts';
 
-const programs = ['/usr/sbin/zfs', '/usr/sbin/zpool', '/usr/lib/udev/zvol_id'];
+const programs = ['/usr/sbin/zfs', '/usr/sbin/zpool', '/usr/sbin/zstream', '/usr/lib/udev/zvol_id'];
 const udevRules = '/usr/lib/udev/rules.d/60-zvol.rules';
 
 /** Returns a cached layer for `prepareVmImage` with OpenZFS's modules and tools. The first call takes about a quarter of an hour of CPU. */
 export async function prepareZfsLayer(): Promise<string> {
   const { kernelRelease } = await prepareVmRoot();
   const builder = await prepareBuilder(kernelRelease);
-  return buildIntoCache('zfs-layer', [builder], async (layer) => {
+  return buildIntoCache('zfs-layer', [builder, ...programs], async (layer) => {
     const version = (await readdir(join(builder, 'usr/src'))).find((name) => name.startsWith('zfs-'))?.replace('-', '/');
     if (version === undefined) throw new Error(`${builder} has no source of OpenZFS. Delete it to rebuild it.`);
     // Debug information would only cost time, and the kernel's BTF cannot be made without it.
