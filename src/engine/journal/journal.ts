@@ -19,9 +19,9 @@ import { markOldAdviceFields } from '../../compat/old-advice.ts';
 /**
  * Increase this whenever a release adds a field or an event, because an earlier one would resume the run without obeying it. Later versions
  * are refused. Releases up to 0.6.0 wrote version 1, which an entry keeps in memory and in JSON output, 0.7.0 wrote version 2,
- * 0.8.0 version 3, and 0.9.0 version 4.
+ * 0.8.0 version 3, 0.9.0 version 4, and 0.10.0 version 5.
  */
-const journalVersion = 5;
+const journalVersion = 6;
 
 type Listener = (entry: JournalEntry, state: RunState) => void;
 
@@ -134,7 +134,7 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     try {
       const stored = mask.maskDocument(parseLine(index, line, lastHash), line);
       // Version 5 has only added to version 4, so neither needs an upgrade.
-      const isCurrent = [4, journalVersion].some((version) => line.startsWith(`{"v":${version},`));
+      const isCurrent = [4, 5, journalVersion].some((version) => line.startsWith(`{"v":${version},`));
       const entry = isCurrent ? stored : { ...stored, event: upgradeEvent(markOldAdviceFields(stored.event), state?.warnings ?? []) };
       state = reduce(entry);
       entries.push(entry);
@@ -200,7 +200,7 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
     throw new DamagedLineError('is not JSON');
   }
   const entry = parsed as Partial<Omit<JournalEntry, 'v'>> & { v?: unknown; before?: string };
-  if (![1, 2, 3, 4, journalVersion].some((version) => version === entry.v))
+  if (![1, 2, 3, 4, 5, journalVersion].some((version) => version === entry.v))
     throw new DamagedLineError(
       `has version ${String(entry.v)}, but this proxroll only reads versions up to ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
     );

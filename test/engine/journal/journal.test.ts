@@ -61,8 +61,8 @@ const damages: readonly [what: string, damage: (lines: string[]) => string[], sa
   ['a line that is not JSON', (lines) => lines.map((line, at) => (at === 1 ? 'hello' : line)), /line 2 is not JSON/],
   [
     'a line of another version',
-    (lines) => lines.map((line, at) => (at === 1 ? line.replace('"v":5', '"v":6') : line)),
-    /line 2 has version 6, but this proxroll only reads versions up to 5/,
+    (lines) => lines.map((line, at) => (at === 1 ? line.replace('"v":6', '"v":7') : line)),
+    /line 2 has version 7, but this proxroll only reads versions up to 6/,
   ],
   ['no beginning', () => [], /it has no first entry/],
 ];
