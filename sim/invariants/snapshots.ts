@@ -6,6 +6,7 @@ import type { SimGuest } from '../guests/guest.ts';
 import { GiB } from '../world/spec.ts';
 import { readSnapshotDemand } from './configuration.ts';
 import { findFirstViolation, getConfigAt, type RunHistory } from './history.ts';
+import { zfsSaveSnapshot } from '../../src/model/guests/zfs-save.ts';
 
 export function checkSnapshotLeftoversReported({ world, journal, config }: RunHistory): string | undefined {
   const events = journal.map(({ event }) => event);
@@ -30,6 +31,8 @@ export function checkSnapshotLeftoversReported({ world, journal, config }: RunHi
     const isPostponed = (name: string): boolean => guest.refusedDeletions.has(name) && !guest.incomplete.has(name);
     const kept = names.find((name) => guest.snapshots.includes(name) && !isPostponed(name) && !reported.includes(name));
     if (kept !== undefined) return `${title} keeps the snapshot ${kept}, but the run does not say so`;
+    const isHalfSaved = [...guest.volumes.values()].some((volume) => volume.findSnapshot(zfsSaveSnapshot) !== undefined);
+    if (isHalfSaved && last.type === 'run.finished' && world.node(guest.node).alive) return `${title} keeps half of a save on ZFS`;
     if (names.some((name) => name === guest.lockedForSnapshot) && !reported.includes(`unlock ${guest.vmid}`))
       return `${title} stays locked (${guest.lock ?? ''}), but the run does not say how to unlock it`;
   }

@@ -30,7 +30,9 @@ export function listCopiesBeforeTurn({ title, copies = [] }: MachineRecord, stat
     copies.find(({ name }) => name !== undefined && state.guestRollback?.title === title && name === state.guestRollback.snapshot);
   const endMs = state.nodesDone.find(({ node }) => node === title)?.atMs ?? state.lastAtMs;
   const older = copies.filter(({ name, atMs, isObsolete }) => name !== used?.name && isObsolete !== true && atMs <= endMs);
-  return [...older.filter((copy) => !isSavedState(copy)), used].flatMap((copy) => copy?.name ?? []);
+  // The snapshot of an automatic rollback may stay for its save, but it leads back to nothing any more.
+  const isUndone = state.guestRollback === undefined && judgeTurn(title, state) === 'rolled-back';
+  return [...older.filter((copy) => !isSavedState(copy)), isUndone ? undefined : used].flatMap((copy) => copy?.name ?? []);
 }
 
 /** The administrator's backup is remembered only to print its restore. */

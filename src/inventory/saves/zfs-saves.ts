@@ -44,7 +44,8 @@ export async function deleteZfsSave(save: Save, zfs: ZfsSave, guest: SavedGuest,
   const snapshots = (guest.facts && valueOrDefault(guest.facts.config, undefined)?.snapshots) ?? [];
   if (!snapshots.includes(base) || listSaveBases({ copies: tracker.list() }).includes(base)) return;
   const hostShell = getHostShell(context, guest.node);
-  const needless = [...tracker.listSurplus(), ...tracker.listExpired()].find(({ name }) => name === base);
+  // The tracker's run is that of the save, whose turn is over.
+  const needless = tracker.decide().find(({ copy, stays, reason }) => copy.name === base && (!stays || reason === 'turn'))?.copy;
   if (needless !== undefined) await deleteOwnSnapshot(tracker, needless, { hostShell, guest });
   if (tracker.list().some(({ name }) => name === base))
     await runCommandOrThrow(hostShell, describeSnapshotCommand(guest.node, guest, base, 'update'));
