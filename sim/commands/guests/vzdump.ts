@@ -10,7 +10,7 @@ import { parseGuestCommandArgs, type GuestCommandArgs } from './guest-command.ts
 type Options = GuestCommandArgs['options'];
 
 const knownOptions =
-  /^(bwlimit|compress|ionice|lockwait|mode|node|notes-template|notification-mode|protected|prune-backups|quiet|remove|stdexcludes|stop|storage|tmpdir|vmid)$/;
+  /^(bwlimit|compress|ionice|lockwait|mode|node|notes-template|notification-mode|protected|prune-backups|quiet|remove|script|stdexcludes|stop|storage|tmpdir|vmid)$/;
 const suffixByCompression: Readonly<Record<string, string>> = { 1: 'lzo', gzip: 'gz', lzo: 'lzo', zstd: 'zst' };
 const defaultLockWaitMinutes = 180;
 const lockPollMs = 2_000;

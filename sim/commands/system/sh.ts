@@ -55,6 +55,9 @@ import { apkRepositoriesScript } from '../../../src/stages/os-patching/package-m
 import { pastUpgradesScript } from '../../../src/clients/apt/past-upgrades.ts';
 import { apkChangeTimesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/change-times.ts';
 import { simulatedZfsSaveScripts } from '../storage/zfs-save.ts';
+import { encryptedVolumesScript } from '../../../src/stages/os-patching/clients/encrypted-volumes.ts';
+import { restrictArchiveScript, writeArchiveHookScript } from '../../../src/stages/os-patching/clients/private-archive.ts';
+import { printEncryptedVolumes } from '../storage/encrypted-volumes.ts';
 
 /** The simulated systemd passes on its arguments as they are. */
 const escapedHookSupervisorScript = escapeDollarSignsForSystemd(hookSupervisorScript);
@@ -77,6 +80,9 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === releaseSurveyScript) return printReleaseSurvey(process);
   if (flag === '-c' && script === bootPartitionSpaceScript) return printBootPartitionSpace(process);
   if (flag === '-c' && script === deviceRolesScript) return printDeviceRoles(process);
+  if (flag === '-c' && script === encryptedVolumesScript) return printEncryptedVolumes(process);
+  // A simulated archive has no mode.
+  if (flag === '-c' && (script === writeArchiveHookScript || script === restrictArchiveScript)) return 0;
   if (flag === '-c' && script === unlockedItemsScript) return printUnlockedItems(process);
   if (flag === '-c' && script === runningProgramNamesScript) return printProgramNames(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);

@@ -32,6 +32,7 @@ import { isRecent } from '../../model/inventory/status.ts';
 import { deleteSaves } from '../../inventory/saves/delete-saves.ts';
 import { listExistingSaves } from '../../inventory/saves/list-saves.ts';
 import { reviewSaves } from '../../inventory/saves/review-saves.ts';
+import { upgradeEarlierBackups } from '../../inventory/earlier-backups.ts';
 
 /** After a boot, the refresh that was missed has this long to catch up. */
 const bootGraceMs = 2 * 3_600_000;
@@ -94,6 +95,7 @@ export function createInventoryActions(
     await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
     await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
     await reviewSaves(runtime, cluster);
+    await upgradeEarlierBackups(runtime, cluster);
     const previous = await readInventory(store);
     // The messages read the inventory, but must also go out if a full disk keeps it from being saved.
     const saved = await saveRefreshedInventory(runtime.ports, inventory).finally(() => {

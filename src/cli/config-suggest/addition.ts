@@ -2,7 +2,7 @@
 import { formatConfigProblem, parseConfigText } from '../../config/load.ts';
 import type { Config } from '../../config/schema.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
-import { suggestionHeading } from './earlier-suggestions.ts';
+import { suggestionHeading } from '../../config/suggested-lines.ts';
 
 export interface ConfigFileText {
   readonly file: string;

@@ -6,11 +6,8 @@ import type { Config } from '../../config/schema.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { matchGuestSelector, parseGuestSelector } from '../../model/guest-selectors/selector.ts';
 import { getGuestFingerprint } from '../../model/records/guest-fingerprint.ts';
+import { recordPrefix, suggestionHeading } from '../../config/suggested-lines.ts';
 
-export const suggestionHeading = '# Suggested by "proxroll config suggest", in addition to any existing settings.';
-export const setupHeading =
-  '# Written by "proxroll setup". Repeated sections are merged. For the meaning of a key, run: proxroll explain KEY';
-const recordPrefix = '# Not suggested again, even if you delete their lines:';
 const keysPerLine = 8;
 
 export type EarlierSuggestions =

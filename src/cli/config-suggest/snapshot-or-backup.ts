@@ -11,11 +11,14 @@ import type { GuestProfile } from './guest-profile.ts';
 import { quoteName } from './yaml-text.ts';
 import { listUnreportedNodes } from './unread-facts.ts';
 import { machineSettingKeys } from '../../config/sections/machines.ts';
+import type { BackupRestriction } from '../../stages/os-patching/copies/backup-consent.ts';
 
 export interface SiteFacts {
   readonly cluster: ClusterState;
   readonly config: Config;
   readonly jobs: readonly BackupJob[];
+  /** The guests, by VMID, for which only the owner may choose a backup storage. */
+  readonly restrictions: ReadonlyMap<number, BackupRestriction>;
 }
 
 export interface SuggestedProtection {
@@ -26,7 +29,7 @@ export interface SuggestedProtection {
 }
 
 /**
- * Lists the usable backup storages, best first. A storage of the owner's jobs is the best, because a recent backup there saves a new one.
+ * Lists the usable backup storages, best first. A storage of the owner's jobs is the best, because they have sent their guests there.
  * One on the node's root file system, such as `local`, comes last even then.
  */
 function rankBackupStorages({ cluster, config, jobs }: SiteFacts): readonly StorageFacts[] {
@@ -55,7 +58,9 @@ export function chooseGroupProtection(site: SiteFacts): SuggestedProtection {
 /** @param unsuitable - The storages that are known not to take the guest's backup. */
 export function chooseGuestStorage(guest: GuestFacts, unsuitable: readonly string[], site: SiteFacts): string | undefined {
   const excluded = [...unsuitable, ...listStoragesServedByMachine(guestToMachineIdentity(guest), site.cluster)];
-  return rankBackupStorages(site).find(({ node, storage }) => node === guest.node && !excluded.includes(storage))?.storage;
+  const isAllowed = (storage: string): boolean => site.restrictions.get(guest.vmid)?.allowedStorages.includes(storage) ?? true;
+  return rankBackupStorages(site).find(({ node, storage }) => node === guest.node && !excluded.includes(storage) && isAllowed(storage))
+    ?.storage;
 }
 
 export function chooseGuestProtection({ guest, inside }: GuestProfile, site: SiteFacts): SuggestedProtection {
@@ -65,8 +70,14 @@ export function chooseGuestProtection({ guest, inside }: GuestProfile, site: Sit
   // An entry with the guest's VMID would accept that risk.
   if (mayHangIfFrozen) return { snapshot: false, backup: false, exception: 'unprotected: its FUSE mount can hang a snapshot or backup' };
   const backup = chooseGuestStorage(guest, tightStorages, site);
-  if (!canSnapshot && backup === undefined)
-    return { snapshot: false, backup: false, exception: 'unprotected: no snapshot is possible, and no backup storage suits it' };
+  if (!canSnapshot && backup === undefined) {
+    const restriction = site.restrictions.get(guest.vmid)?.why;
+    const why =
+      restriction === undefined
+        ? 'no backup storage suits it'
+        : `${restriction}; for a backup, name a storage here, and replace this comment by the word confirmed`;
+    return { snapshot: false, backup: false, exception: `unprotected: no snapshot is possible, and ${why}` };
+  }
   if (dataServer !== undefined)
     return { snapshot: 'keep', backup, exception: dataServer === 'unknown' ? 'may have a database' : dataServer };
   return { ...common, backup, ...(canSnapshot || backup === common.backup ? {} : { exception: 'no snapshot is possible' }) };

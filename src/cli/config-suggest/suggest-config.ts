@@ -15,7 +15,7 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { formatAddition, parseWithAddition, type Paragraph } from './addition.ts';
 import { listNewBackupServers, suggestBackupServers } from './backup-server-lines.ts';
 import { staysAtRisk } from './database-rollback-risk.ts';
-import { formatOfferedKeys, getGuestKey, isRecorded, setupHeading, type EarlierSuggestions } from './earlier-suggestions.ts';
+import { formatOfferedKeys, getGuestKey, isRecorded, type EarlierSuggestions } from './earlier-suggestions.ts';
 import { isSelected } from './guest-groups.ts';
 import { suggestAllGuests, suggestSingleGuests } from './guest-lines.ts';
 import { readGuestProfiles } from './guest-profile.ts';
@@ -30,9 +30,10 @@ import {
   wasAnswered,
   type SetupChoices,
 } from './setup-choices.ts';
-import { readJobs, type SiteSurvey } from './site-survey.ts';
+import { readJobs, readRestrictions, type SiteSurvey } from './site-survey.ts';
 import { describeUnreadFacts } from './unread-facts.ts';
 import { formatComment, formatSection } from './yaml-text.ts';
+import { setupHeading } from '../../config/suggested-lines.ts';
 
 export interface ConfigSuggestion {
   /** The text to append. It is empty if there is nothing to suggest. */
@@ -186,7 +187,9 @@ export async function suggestGuestLines(
   if (wanted.length === 0) return [];
   // Here the jobs only rank the backup storages.
   const jobs = valueOrDefault(await readJobs(cluster, runtime), []);
-  return suggestSingleGuests(await readGuestProfiles(wanted, cluster, runtime), { cluster, config: runtime.config, jobs });
+  const profiles = await readGuestProfiles(wanted, cluster, runtime);
+  const restrictions = await readRestrictions(profiles, cluster, runtime);
+  return suggestSingleGuests(profiles, { cluster, config: runtime.config, jobs, restrictions });
 }
 
 export const suggestedSnapshotDays = 3;

@@ -84,8 +84,8 @@ function listBackupRemovals({ record: { title, isGone }, verdicts }: DecidedReco
     .map((verdict) => {
       const { name = '', backup: { node } = { node: '' }, state } = verdict.copy;
       if (state === 'held-foreign')
-        return rich`${title}, your own backup, protected until the guest is repaired; to end only that, on ${node}: ${formatProtectionRemoval(node, name)}`;
-      // A turn may have relied on the administrator's own backup.
+        return rich`${title}, your own backup, which an earlier release has protected; to end only that, on ${node}: ${formatProtectionRemoval(node, name)}`;
+      // The administrator may have taken it over.
       const doubt = state === 'unchecked' ? ', if its notes name proxroll' : '';
       const why = isGone === true || state === 'unchecked' ? '' : `, ${describeCopyVerdict(verdict)}`;
       return rich`${title}${why}, on ${node}${doubt}: ${formatBackupRemoval(node, name)}`;

@@ -69,7 +69,7 @@ export const machineSettingKeys = {
   backup: backupSchema
     .optional()
     .describe(
-      'The storage to which a guest is backed up before its update if it gets no snapshot. A recent backup of your own there is used instead. No backup is restored unless you ask.',
+      'The storage to which a guest is backed up before its update if it gets no snapshot. A guest on encrypted storage, or one that your backup jobs exclude, needs this in an entry of its own that you have written. Only root can read the archive. No backup is restored unless you ask.',
     ),
   upgrade: z
     .enum(['full', 'security', 'command'])

@@ -75,7 +75,7 @@ export const keysSchema = z.strictObject({
         .refine((text) => text === 'any' || (parseQuantity(text, 'minutes') ?? 0) > 0, 'must be a time such as 2d or 36h, or any')
         .default('any')
         .describe(
-          'The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest must not have failed. It counts even if it leaves out disks, bind mounts or paths. With `any`, no backup is required, and `proxroll check` only lists guests that have none from the last 8 days. For a guest with `backup: STORAGE`, a backup of this age on that storage saves a new one; with `any`, one of 24 hours.',
+          'The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest must not have failed. It counts even if it leaves out disks, bind mounts or paths. With `any`, no backup is required, and `proxroll check` only lists guests that have none from the last 8 days.',
         ),
     })
     .prefault({})

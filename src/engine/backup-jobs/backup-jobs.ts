@@ -6,7 +6,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
-import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { getPurpose } from '../../model/run/run-spec.ts';
 import { isIntervention } from '../../model/run/purpose.ts';
@@ -20,6 +20,24 @@ export async function readBackupJobs(cluster: ClusterState, { ports }: Runtime):
       vmids: guests.filter((guest) => isSelected(guest, selection)).map(({ vmid }) => vmid),
     })),
   );
+}
+
+/** Maps each guest that a job names in `exclude` to the storages to which other jobs back it up. */
+export async function readBackupExclusions(
+  cluster: ClusterState,
+  { shell, clock }: Runtime['ports'],
+): Promise<QueryResult<ReadonlyMap<number, readonly string[]>>> {
+  if (cluster.mayHaveBackupJobs !== true) return knownValue(new Map());
+  return mapQueryResult(await tryQuery({ shell, host: { name: cluster.ownNode, own: true } }, backupJobsQuery(clock.now())), (jobs) => {
+    const excluded = valueOrDefault(cluster.guests, []).filter(({ vmid }) =>
+      jobs.some(({ selection }) => selection.kind === 'all-except' && selection.vmids.includes(vmid)),
+    );
+    const listStorages = (guest: GuestFacts): readonly string[] =>
+      jobs.flatMap(({ selection, storage, node = guest.node }) =>
+        node === guest.node && isSelected(guest, selection) ? (storage ?? []) : [],
+      );
+    return new Map(excluded.map((guest) => [guest.vmid, listStorages(guest)]));
+  });
 }
 
 function isSelected({ vmid, pool, unknownGroups }: GuestFacts, selection: BackupJobSelection): boolean {

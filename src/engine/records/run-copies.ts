@@ -35,7 +35,7 @@ export function listCopiesBeforeTurn({ title, copies = [] }: MachineRecord, stat
   return [...older.filter((copy) => !isSavedState(copy)), isUndone ? undefined : used].flatMap((copy) => copy?.name ?? []);
 }
 
-/** The administrator's backup is remembered only to print its restore. */
+/** A backup that the administrator has taken over is remembered only to print its restore. */
 export function forgetForeignCopies(record: MachineRecord): MachineRecord {
   const isNeeded = (copy: GuestCopy): boolean => copy.name === record.copyBeforeRestart || listHeldCopies(record).includes(copy);
   return record.copies === undefined
@@ -56,7 +56,7 @@ function listSteps(machine: string, { steps, droppedSteps }: RunState): readonly
   return [...steps.values(), ...droppedSteps].filter(({ step }) => step.node === machine);
 }
 
-/** Returns the backup that the guest's turn has made or relied on, or the snapshot that it has not deleted. */
+/** Returns the backup that the guest's turn has made, or the snapshot that it has not deleted. */
 export function findCopyOfTurn(machine: string, state: RunState): GuestCopy | undefined {
   const steps = listSteps(machine, state);
   const making = steps.find(({ step }) => isStepOfKind(step, 'snapshot', 'vzdump'));
@@ -110,13 +110,14 @@ export function releaseCopies(record: MachineRecord, state: RunState): MachineRe
   const declined = listRemainingWorkNotes(title, state);
   const beforeRestart = turn.left.length > declined.length || record.versionsAwaitingRestart !== undefined ? first : undefined;
   const hasUpgraded = declined.length === 0 && changes.some(({ step }) => isUpgradeStep(step));
+  const isPast = hasUpgraded && listUnpassedTurns(record).length === 0;
+  const hasTakenSnapshot = listSteps(title, state).some(({ step, status }) => isStepOfKind(step, 'snapshot') && status === 'done');
   return {
-    // Unlike a backup, a snapshot grows and keeps its guest from moving.
+    // Unlike a backup, a snapshot grows and keeps its guest from moving. No next backup replaces that of a guest that now gets snapshots.
     ...markObsolete(
       ({ backup, name, run }) =>
-        backup === undefined &&
         name !== beforeRestart &&
-        (run === state.run || name === copyBeforeRestart || (hasUpgraded && listUnpassedTurns(record).length === 0)),
+        (backup === undefined ? run === state.run || name === copyBeforeRestart || isPast : isPast && hasTakenSnapshot),
     ),
     copyBeforeRestart: beforeRestart,
     unverified: record.unverified && (hasUpgraded ? listUnpassedTurns(record) : record.unverified),

@@ -94,6 +94,6 @@ test('refuses to delete without a guest, or for a guest that it does not know', 
   const { owner, listSaves } = await rollBack('snapshot');
   assert.match(await owner.type('proxroll saves --delete --yes', 2), /--delete needs a guest/);
   assert.match(await owner.type('proxroll saves flims --delete --yes', 2), /knows no guest flims/);
-  assert.match(await owner.type('proxroll saves 103 --delete', 2), /needs a confirmation/);
+  assert.match(await owner.type('proxroll saves 103 --delete --json', 2), /needs a confirmation/);
   assert.equal(listSaves().length, 1);
 });

@@ -1,8 +1,6 @@
 /**
- * Makes sure that a guest has a recent backup before its first change.
- *
- * The step is planned even if a recent backup exists, and decides itself whether that one counts. A nightly backup job therefore does not
- * change the plan's digest.
+ * Backs a guest up before its first change. Only this run's own backup counts: any other may lack files, hold a state that has been
+ * discarded since, or be pruned while the guest needs it.
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
@@ -29,7 +27,6 @@ import { hasNodeRebootedDuringStep } from '../copies/backup-locks.ts';
 import { deleteUnusedBackups } from '../copies/earlier-backups.ts';
 import { isBackupSnapshotRefused } from './plan-backup.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import { readTrackedJobs } from '../../../engine/backup-jobs/backup-job-gate.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
 import {
   hasBackupStarted,
@@ -72,27 +69,20 @@ function toSkip({ code, draft }: PauseError): GuestSkippedError {
   return new GuestSkippedError(code, draft);
 }
 
-/** A backup does not name its job, so none of the owner's counts for a container whose files a job may have left out. */
+/** A run that has paused after its backup repeats this step, and keeps that backup while it is recent. */
 async function findRecent(
   step: MachineStep,
   guest: GuestFacts,
   existing: readonly BackupVolume[],
   context: RunContext,
 ): Promise<BackupVolume | undefined> {
-  const [{ config, ports }, { nodes, mayHaveBackupJobs }] = [context.runtime, context.getClusterState()];
+  const [{ config, ports }, { nodes }] = [context.runtime, context.getClusterState()];
+  const own = omitSavedStates(existing).filter((backup) => findOwningRun(backup) === context.state().run);
   const lastTurnAtMs = (await readRecordBeforeRun(step.node, context))?.lastTurn?.atMs;
-  const findAmong = (backups: readonly BackupVolume[]): BackupVolume | undefined =>
-    findRecentBackup(guest, omitSavedStates(backups), { nodes, takenAtMs: ports.clock.now() }, config, lastTurnAtMs);
-  const recent = findAmong(existing);
-  if (recent === undefined || guest.kind !== 'lxc' || mayHaveBackupJobs !== true) return recent;
-  const [jobs, { storage }] = [await readTrackedJobs(context), getPlannedBackup(step)];
-  const mayBePartial =
-    !jobs.known ||
-    jobs.value.some((job) => job.excludesPaths === true && job.vmids.includes(guest.vmid) && (job.storage ?? storage) === storage);
-  return mayBePartial ? findAmong(existing.filter((backup) => findOwningRun(backup) !== undefined)) : recent;
+  return findRecentBackup(guest, own, { nodes, takenAtMs: ports.clock.now() }, config, lastTurnAtMs);
 }
 
-/** Returns `undefined` if the backup has already been started, or the guest has a recent one. */
+/** Returns `undefined` if the backup has already been started, or this run has made a recent one. */
 async function planBackupOrder(step: MachineStep, context: RunContext): Promise<CopyOrder | undefined> {
   if (await hasBackupStarted(step, context)) return undefined;
   const { storage } = getPlannedBackup(step);
@@ -128,7 +118,7 @@ function findEndlessRepetition({ node }: MachineStep, context: RunContext): Skip
   if (state.pauses.filter(({ startedAtMs }) => isAtOrAfter(timeline, startedAtMs, firstState.startedAtMs)).length < 2) return undefined;
   return {
     why: 'the run has paused twice before its upgrade, and the guest again has no recent backup',
-    remedy: 'make the maintenance window longer than the backup takes, or let your backup job end before the window opens',
+    remedy: 'make the maintenance window longer than the backup takes',
   };
 }
 

@@ -5,7 +5,6 @@ import type { Runtime } from '../../../engine/context/runtime.ts';
 import { listStoragesServedByMachine, type MachineIdentity } from '../../../gates/disruption/dependencies.ts';
 import {
   findProtectionShortage,
-  findRecentBackup,
   findUnusableBackupStorage,
   hasAmpleBackupSpace,
   predictBackup,
@@ -19,7 +18,7 @@ import type { PlannedBackup } from '../../../model/plan/step.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { mib } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
-import { excludedPathsQuery, findOwningRun, omitSavedStates } from '../clients/vzdump.ts';
+import { excludedPathsQuery, findOwningRun } from '../clients/vzdump.ts';
 import { findBackupRoom, sumBytes } from '../copies/backup-room.ts';
 import { createRootCheck } from '../storage/backup-size.ts';
 import { findThinSnapshotRefusal } from '../storage/snapshot-space.ts';
@@ -27,8 +26,8 @@ import type { MachineToPatch } from '../machine/machine.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { findBackupConsentObstacle } from '../copies/backup-consent.ts';
 
-/** The step decides whether a recent backup counts, so that the nightly backup job does not change an approved plan. */
 export async function planBackup(
   guest: GuestFacts,
   identity: MachineIdentity,
@@ -43,6 +42,8 @@ export async function planBackup(
   });
   if (!cluster.storages.known) return unreadable(cluster.storages.why);
   if (!guest.config.known) return { why: `cannot plan its backup: ${guest.config.why}`, remedy: "repair the guest's configuration" };
+  const unnamed = await findBackupConsentObstacle(guest, storage, cluster, runtime);
+  if (unnamed !== undefined) return unnamed;
   const row = cluster.storages.value.find((candidate) => candidate.node === node && candidate.storage === storage);
   const unusable = findUnusableBackupStorage(storage, node, row);
   if (unusable !== undefined)
@@ -67,7 +68,6 @@ export async function planBackup(
     return backup;
   const existing = await queryBackups(guest, storage, cluster, ports);
   if (!existing.known) return unreadable(existing.why);
-  if (await hasRecentBackup(guest, existing.value, cluster, runtime)) return backup;
   // The step can make room by deleting proxroll's own backup, unless that is a save.
   const lasting = existing.value.filter((volume) => findOwningRun(volume) === undefined || isSaveBackup(volume));
   const { shortage } = await findBackupRoom(
@@ -76,17 +76,6 @@ export async function planBackup(
     runtime,
   );
   return shortage ?? findProtectionShortage(row, guest.kind, lasting) ?? backup;
-}
-
-/** Predicts whether the guest's turn can do without a new backup. */
-export async function hasRecentBackup(
-  guest: GuestFacts,
-  existing: readonly BackupVolume[],
-  cluster: ClusterState,
-  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
-): Promise<boolean> {
-  const record = (await readMachineRecords(ports.store)).find((one) => one.guest?.vmid === guest.vmid && one.isGone !== true);
-  return findRecentBackup(guest, omitSavedStates(existing), cluster, config, record?.lastTurn?.atMs) !== undefined;
 }
 
 /** Only the backup of a container takes a snapshot on the guest's storage. */
@@ -105,7 +94,7 @@ async function hasReportedOfflineNode({ nodes, guests }: ClusterState, { store }
   );
 }
 
-/** A rehearsal needs these to know whether a new backup is made, and whether it fits. */
+/** A rehearsal needs these to know whether the new backup fits. */
 export async function readExistingBackups(
   { guest, settings: { backup: storage } }: MachineToPatch,
   cluster: ClusterState,

@@ -12,7 +12,7 @@ import { findMachineRecord } from '../../../model/records/machine-record.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { formatBytes, mib } from '../../../model/text/format.ts';
-import { hasRecentBackup, queryBackups } from './plan-backup.ts';
+import { queryBackups } from './plan-backup.ts';
 import { checkTemporarySpace } from './temporary-space.ts';
 import { listExclusionWarnings } from './exclusion-warnings.ts';
 
@@ -96,7 +96,6 @@ async function checkTarget(
   for (const guest of guests) {
     // An unreadable listing counts as an empty one. The guest's own turn reports it.
     const existing = valueOrDefault(await queryBackups(guest, storage, cluster, ports), []);
-    if (await hasRecentBackup(guest, existing, cluster, { ports, config })) continue;
     // Proxmox Backup Server stores only what has changed, but lists the full size.
     if (plugin !== 'pbs' || existing.length === 0) neededBytes += findNewest(existing)?.bytes ?? sumBackedUpBytes(guest);
   }

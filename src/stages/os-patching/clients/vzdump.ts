@@ -7,6 +7,7 @@ import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { getArchiveHookPath } from './private-archive.ts';
 
 const notesPrefixes = { update: 'before the updates of proxroll run ', 'saved-state': saveNotesPrefix } as const;
 type BackupPurpose = keyof typeof notesPrefixes;
@@ -30,6 +31,7 @@ export function vzdumpArgv(vmid: number, storage: string, mode: BackupMode, run:
     `${vmid}`,
     ...['--storage', assertNotCliOption(storage), '--mode', mode, '--compress', 'zstd', '--prune-backups', 'keep-all=1'],
     ...['--protected', '1', '--lockwait', '5', '--notes-template', formatNotes(run, purpose)],
+    ...['--script', getArchiveHookPath(vmid)],
     ...(purpose === 'saved-state' ? ['--stdexcludes', '0'] : []),
   ];
 }
@@ -90,11 +92,6 @@ export function protectBackupCommand(node: string, volume: string, run: string, 
   );
 }
 
-/** The notes stay as they are. */
-export function protectForeignBackupCommand(node: string, volume: string): ShellCommand {
-  return mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', getVolumePath(node, volume), '--protected', '1');
-}
-
 export function unprotectBackupCommand(node: string, volume: string): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', getVolumePath(node, volume), '--protected', '0');
 }
@@ -124,3 +121,7 @@ export const excludedPathsQuery: Query<string | undefined> = optionalFileQuery(t
   const values = text.split('\n').flatMap((line) => /^exclude-path:(.+)/.exec(line.trim())?.[1]?.trim() ?? []);
   return values.length === 0 ? undefined : toSingleLine(values.join(' '), 300);
 });
+
+export function protectForeignBackupCommand(node: string, volume: string): ShellCommand {
+  return mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', getVolumePath(node, volume), '--protected', '1');
+}

@@ -12,7 +12,6 @@ import { findDamagingTurn, type MachineRecord } from '../../../model/records/mac
 import type { HealthProblem } from '../../../model/health/health.ts';
 import { addCopiesOfRun, findCopyOfTurn, listUnfinishedRollbacks } from '../../../engine/records/run-copies.ts';
 import type { RichText } from '../../../model/text/rich-text.ts';
-import { listCopiesHeldForDamage } from '../../../model/copies/held-copies.ts';
 import { decideCopies, type CopyFacts, type CopyVerdict } from '../../../model/copies/decide-copies.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
@@ -107,10 +106,6 @@ export class CopyTracker {
     return copyChecks.some(
       ({ subject, copy }) => subject === this.#before.title && copy.state === 'undeletable' && isSameCopy(copy, wanted),
     );
-  }
-
-  listHeldForDamage(): readonly GuestCopy[] {
-    return listCopiesHeldForDamage(this.#getRecord());
   }
 
   isGuestDamaged(): boolean {

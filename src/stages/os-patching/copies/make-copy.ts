@@ -27,6 +27,9 @@ import { BackupFailedError, listGuestBackups, readGuestOnNode, type CopyPurpose,
 import { removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
 import { findBackupRoom, type BackupRoom } from './backup-room.ts';
 import { deleteSpareBackups, makeRoomForBackup } from './earlier-backups.ts';
+import { runCommandOrThrow } from '../../../clients/core/command.ts';
+import { writeArchiveHookCommand } from '../clients/private-archive.ts';
+import { findBackupConsentObstacle } from './backup-consent.ts';
 
 export type CopyOrder = SnapshotOrder | BackupOrder;
 
@@ -141,8 +144,10 @@ async function prepareBackup(step: MachineStep, order: BackupOrder, context: Run
     return prepareBackup(step, order, context);
   }
   const noRoom = (await makeRoomForBackup(step, order, situation, context)) ?? (await deleteSpareBackups(toDelete, context));
-  if (noRoom === undefined) await confirmStepAllowed(step, context);
-  return noRoom;
+  if (noRoom !== undefined) return noRoom;
+  await runCommandOrThrow(getShellOnNodeHostingGuest(step, context).hostShell, writeArchiveHookCommand(situation.guest.vmid));
+  await confirmStepAllowed(step, context);
+  return undefined;
 }
 
 async function checkStorage(
@@ -158,7 +163,9 @@ async function checkStorage(
     guest.config.known &&
     predictBackup(guest, guest.config.value, storage, storages, mode === 'suspend').freeze === 'copy';
   // The listing has just succeeded, whereas the node's report may be from before the storage's server was back.
-  const shortage = findUnusableBackupStorage(storage, guest.node, row && { ...row, available: true });
+  const shortage =
+    findUnusableBackupStorage(storage, guest.node, row && { ...row, available: true }) ??
+    (await findBackupConsentObstacle(guest, storage, cluster, runtime));
   if (shortage !== undefined || row === undefined) return { shortage, toDelete: [] };
   return findBackupRoom({ guest, row, purpose, existing, hasTemporaryCopy }, cluster, runtime);
 }

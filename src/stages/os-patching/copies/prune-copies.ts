@@ -23,7 +23,6 @@ import { findRunOfSnapshot } from '../clients/guest-snapshots.ts';
 import { findOwningRun } from '../clients/vzdump.ts';
 import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
 import { CopyTracker } from './copy-tracker.ts';
-import { listForeignBackupsToUpdate, updateForeignBackups } from './foreign-backups.ts';
 import { deleteOwnBackup, identifyBackups, protectOwnBackups, type ListedBackups } from './own-backups.ts';
 import { deleteOwnSnapshot, identifySnapshots } from './own-snapshots.ts';
 
@@ -53,8 +52,7 @@ function isPruningDue(tracker: CopyTracker, guest: GuestFacts): boolean {
   const isOpen = (copy: GuestCopy): boolean =>
     copy.problem !== undefined || (copy.state === 'unchecked' && (copy.name !== undefined || copy.run !== run));
   const isUnknown = (name: string): boolean => copies.every((copy) => copy.name !== name);
-  const changes = [...tracker.listSurplus(), ...listForeignBackupsToUpdate(tracker)];
-  return copies.some(isOpen) || listEarlierSnapshots(guest, run).some(isUnknown) || changes.length > 0;
+  return copies.some(isOpen) || listEarlierSnapshots(guest, run).some(isUnknown) || tracker.listSurplus().length > 0;
 }
 
 function listEarlierSnapshots({ config }: GuestFacts, run: string): readonly string[] {
@@ -81,10 +79,7 @@ export async function pruneCopies(tracker: CopyTracker, guest: GuestFacts, scope
       if (copy.backup !== undefined) for (const list of lists) await deleteOwnBackup(tracker, copy, list);
       else if (scope !== 'backups') await deleteOwnSnapshot(tracker, copy, target);
     }
-    for (const list of lists) {
-      await protectOwnBackups(tracker, list);
-      await updateForeignBackups(tracker, list);
-    }
+    for (const list of lists) await protectOwnBackups(tracker, list);
   });
   // A timed copy is tried again within the hour.
   if (error !== undefined && typeof scope === 'string')
