@@ -159,6 +159,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   snapshotTreeQuery: () => ['pve1', guest],
   containerFeaturesQuery: () => ['pve1', 120],
   zfsDataSizeQuery: () => ['one'],
+  zfsEncryptionRootQuery: () => ['one'],
   exclusionFilesQuery: () => [['/']],
   isSearchComplete: (text) => [{ exitCode: 1, stderr: text }],
   vmConnectionKeysQuery: () => ['pve1', 120],

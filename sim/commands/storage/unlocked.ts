@@ -15,3 +15,9 @@ export function printDatasetKeys(process: SimProcess): number {
   for (const item of spec.unlocked ?? []) if (item.startsWith('zfs ')) process.out(`${item.slice('zfs '.length)}\tprompt\tavailable`);
   return 0;
 }
+
+export function printEncryptionRoot(process: SimProcess, dataset: string): number {
+  const roots = (process.node.spec.unlocked ?? []).filter((item) => `zfs ${dataset}/`.startsWith(`${item}/`));
+  process.out(roots.sort().at(-1)?.slice('zfs '.length) ?? '-');
+  return 0;
+}

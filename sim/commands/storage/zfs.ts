@@ -2,7 +2,7 @@
 import { changeVolume, listNodeVolumes, restoreSystem, type PoolVolume } from '../../cluster/pools.ts';
 import type { VolumeSnapshot } from '../../guests/volume.ts';
 import type { SimProcess } from '../../hosts/process.ts';
-import { printDatasetKeys } from './unlocked.ts';
+import { printDatasetKeys, printEncryptionRoot } from './unlocked.ts';
 import { getZfsSaveBytes } from '../../guests/zfs-save.ts';
 
 interface Dataset extends PoolVolume {
@@ -27,6 +27,7 @@ export function simulateZfs(process: SimProcess): number {
   if (dataset === undefined) return process.fail(1, `cannot open '${path}': dataset does not exist`);
   const { volume } = dataset;
   if (verb === 'list') return printList(process, dataset);
+  if (verb === 'get' && argv.at(-2) === 'encryptionroot') return printEncryptionRoot(process, path);
   if (verb === 'snapshot') return takeSnapshot(process, dataset, name);
   if (verb === 'get')
     return printProperties(process, {

@@ -22,7 +22,10 @@ drop_save() {
 }`;
 
 /**
- * `-w` sends the blocks as they are on disk, so an encrypted volume stays encrypted. The quota keeps the file from filling the pool.
+ * The stream of an encrypted volume is plain, so it is written only to a dataset with the volume's own key. A raw stream (`-w`) would hold
+ * that key, and receiving it into a clone overwrites the origin's. After `zfs change-key`, that locks the guest's volume at the next boot.
+ *
+ * `-Lc` keeps the blocks as large and as compressed as they are on disk. The quota keeps the file from filling the pool.
  * `zstream` verifies each record's checksum, but exits with 0 at the first bad or missing one, so only its last record proves a whole file.
  */
 const sendFunction = `send() {
@@ -31,10 +34,12 @@ const sendFunction = `send() {
   exists "$save" || zfs create -o "mountpoint=$folder" -o canmount=on -o readonly=off "$save"
   [ "$(get mounted "$save")" = yes ] || zfs mount "$save"
   chmod 700 "$folder"
+  root=$(get encryptionroot "$1")
+  [ "$root" = - ] || [ "$root" = "$(get encryptionroot "$save")" ] || fail "$1 is encrypted with another key than $save"
   room=$(($(get available "$(dirname "$1")") - reserve))
   [ "$room" -gt 0 ] || fail "$(dirname "$1") is out of space"
   zfs set "quota=$(($(get used "$save") + room))" "$save"
-  zfs send -w -i "$1@$from" "$1@$to" >"$file.part" && sync "$file.part" || { rm -f "$file.part"; fail "the changes of $1 could not be written to $save"; }
+  zfs send -Lc -i "$1@$from" "$1@$to" >"$file.part" && sync "$file.part" || { rm -f "$file.part"; fail "the changes of $1 could not be written to $save, which may be out of space"; }
   zstream dump <"$file.part" | grep -q '^END checksum' || { rm -f "$file.part"; fail "the saved changes of $1 are damaged"; }
   mv "$file.part" "$file"
   sync "$folder"

@@ -75,6 +75,15 @@ export function zfsAvailableQuery(dataset: string): Query<number> {
   return zfsBytesQuery(dataset, ['available'], (readBytes) => readBytes('available'));
 }
 
+/** Reads the dataset whose key protects this one. That is `undefined` if it is not encrypted. */
+export function zfsEncryptionRootQuery(dataset: string): Query<string | undefined> {
+  const options = ['-H', '-o', 'value', 'encryptionroot'];
+  return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'zfs', 'get', ...options, assertNotCliOption(dataset)), (text, source) => {
+    const [root] = matchOutputOrThrow(text, /^(-|\w[\w.: /-]{0,255})\n?$/, 'an encryption root', source);
+    return root === '-' ? undefined : root;
+  });
+}
+
 /** Reads the state of the pool that holds a dataset, such as `ONLINE` or `SUSPENDED`. Unlike `zfs`, this works on a suspended pool. */
 export function zfsPoolHealthQuery(dataset: string): Query<string> {
   const pool = assertNotCliOption(dataset.split('/')[0] ?? '');

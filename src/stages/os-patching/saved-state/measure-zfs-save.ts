@@ -10,7 +10,13 @@ import { toMissingSave, type AssessedSave } from '../../../model/plan/rollback-s
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { Shell } from '../../../ports/shell.ts';
 import { snapshotVolumesQuery } from '../clients/snapshot-volumes.ts';
-import { zfsAvailableQuery, zfsSnapshotsQuery, zfsUsedReservationQuery, zfsWrittenSinceQuery } from '../clients/zfs.ts';
+import {
+  zfsAvailableQuery,
+  zfsEncryptionRootQuery,
+  zfsSnapshotsQuery,
+  zfsUsedReservationQuery,
+  zfsWrittenSinceQuery,
+} from '../clients/zfs.ts';
 import { getVolumeName, listGuestStorages, listVolumeStorages, readPoolName } from '../storage/read-pools.ts';
 
 /** A volume that was detached after the snapshot is reset too. One that was added lacks the snapshot, and is left alone. */
@@ -46,6 +52,15 @@ export async function measureZfsSave(guest: GuestFacts, snapshot: string, cluste
   if (!volumes.known) return toUnreadable(volumes);
   let totalBytes = 0;
   const hostShell = listGuestStorages(guest, cluster, shell)[0]?.hostShell;
+  for (const { dataset } of volumes.value) {
+    const root = hostShell && (await tryQuery(hostShell, zfsEncryptionRootQuery(dataset)));
+    if (root?.known === false) return toUnreadable(root);
+    if (root?.value === dataset)
+      return toMissingSave({
+        why: `${dataset} has an encryption key of its own, which a save beside it would lack`,
+        remedy: 'name a storage in its setting backup, and give each volume backup=1',
+      });
+  }
   for (const storage of new Set(volumes.value.map((volume) => volume.storage))) {
     const datasets = volumes.value.flatMap((volume) => (volume.storage === storage ? volume.dataset : []));
     const sum = async (queries: readonly ReturnType<typeof zfsAvailableQuery>[]): Promise<QueryResult<number>> => {
