@@ -31,21 +31,31 @@ export function listGuestVolumes(world: PoolWorld, guest: SimGuest): readonly Po
   const [largestZvol] = disks.filter((disk) => getType(disk) === 'zfspool').sort((a, b) => b.bytes - a.bytes);
   return disks.map((disk) => {
     const id = `${disk.storage}:${disk.volume}`;
+    const sharers = listSharers(world, guest, disk);
     const volume =
-      guest.volumes.get(id) ??
+      [guest, ...sharers].find(({ volumes }) => volumes.has(id))?.volumes.get(id) ??
       createVolume(disk, world.contents.getContent(guest, disk), disk === largestZvol ? guest.spec.thickDataBytes : undefined);
     const found = { guest, disk, volume, node: world.node(guest.node), storage: disk.storage, type: getType(disk) };
     // The initial usage of a pool already includes the snapshots that a guest starts with.
-    if (guest.volumes.has(id)) changeVolume(world, found, () => followListedSnapshots(world, found));
-    else followListedSnapshots(world, found);
+    if (guest.volumes.has(id)) changeVolume(world, found, () => followListedSnapshots(world, found, sharers));
+    else followListedSnapshots(world, found, sharers);
     guest.volumes.set(id, volume);
     return found;
   });
 }
 
+/** Lists the other guests of the node that have the same volume attached. It is one volume, with the snapshots of all of them. */
+function listSharers(world: PoolWorld, guest: SimGuest, { key, storage, volume }: SimGuestDisk): readonly SimGuest[] {
+  const isSame = (disk: SimGuestDisk): boolean => disk.volume === volume && disk.storage === storage && !disk.key.startsWith('unused');
+  // Only further volumes are shared, which spares a search for each guest's main disk.
+  if (key === guest.disks[0]?.key) return [];
+  return world.guests.on(guest.node).filter((other) => other !== guest && other.disks.some(isSame));
+}
+
 /** Lists the volumes that a node has on storages of one type. */
 export function listNodeVolumes(world: PoolWorld, node: SimNode, type: 'lvmthin' | 'zfspool'): readonly PoolVolume[] {
-  return world.guests.on(node.name).flatMap((guest) => listGuestVolumes(world, guest).filter((found) => found.type === type));
+  const all = world.guests.on(node.name).flatMap((guest) => listGuestVolumes(world, guest).filter((found) => found.type === type));
+  return [...new Map(all.map((found) => [found.volume, found])).values()];
 }
 
 /** Changes a volume, and takes the difference in its size from its pool, or returns it. */
@@ -74,8 +84,12 @@ function createVolume({ volume, bytes }: SimGuestDisk, content: VolumeContent, t
   return new SimVolume(name, thickDataBytes, Math.ceil((Math.max(thickDataBytes, bytes) * 65) / 64), content);
 }
 
+function hasSnapshot({ snapshots, externalSnapshots }: SimGuest, name: string): boolean {
+  return snapshots.includes(name) || externalSnapshots.some((external) => external.name === name);
+}
+
 /** A world's description, or a test, lists snapshots without running the storage's commands. */
-function followListedSnapshots({ contents }: PoolWorld, { guest, volume, type }: PoolVolume): void {
+function followListedSnapshots({ contents }: PoolWorld, { guest, volume, type }: PoolVolume, sharers: readonly SimGuest[]): void {
   const external = type === 'zfspool' ? guest.externalSnapshots : [];
   const listExternalAfter = (previous: string | undefined): readonly string[] =>
     external
@@ -83,7 +97,7 @@ function followListedSnapshots({ contents }: PoolWorld, { guest, volume, type }:
       .map(({ name }) => name);
   const names = [...listExternalAfter(undefined), ...guest.snapshots.flatMap((name) => [name, ...listExternalAfter(name)])];
   for (const name of volume.listedNames) {
-    if (names.includes(name)) continue;
+    if (names.includes(name) || sharers.some((other) => hasSnapshot(other, name))) continue;
     volume.listedNames.delete(name);
     if (volume.findSnapshot(name) !== undefined) contents.change(true, () => volume.deleteSnapshot(name));
   }

@@ -287,7 +287,9 @@ export class SimGuest {
   }
 
   addSnapshot(name: string, takenAtS: number, description: string | undefined): void {
-    this.#snapshotTree.add(name, takenAtS, description);
+    const isDisk = ([key, value]: readonly [string, string]): boolean =>
+      !key.startsWith('unused') && !value.includes('media=cdrom') && this.disks.some((disk) => disk.key === key);
+    this.#snapshotTree.add(name, takenAtS, description, Object.fromEntries(Object.entries(this.configLines).filter(isDisk)));
     this.snapshots = [...this.snapshots, name];
   }
 
@@ -438,6 +440,7 @@ export class SimGuest {
         this.#snapshotTree.formatSection(
           name,
           `cores: ${this.cores}\n${this.incomplete.has(name) ? `snapstate: ${this.incomplete.get(name) ?? ''}\n` : ''}`,
+          this.configLines,
         ),
       ),
     );

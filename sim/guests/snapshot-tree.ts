@@ -7,6 +7,8 @@ interface SnapshotNode {
   parent: string | undefined;
   takenAtS: number;
   description?: string | undefined;
+  /** The lines of the volumes that the guest had. */
+  volumes?: Readonly<Record<string, string>> | undefined;
 }
 
 export class SimSnapshotTree {
@@ -25,8 +27,8 @@ export class SimSnapshotTree {
     for (const name of names) if (!this.#nodes.has(name)) this.add(name, initialTimeS);
   }
 
-  add(name: string, takenAtS: number, description?: string): void {
-    this.#nodes.set(name, { parent: this.current, takenAtS, description });
+  add(name: string, takenAtS: number, description?: string, volumes?: SnapshotNode['volumes']): void {
+    this.#nodes.set(name, { parent: this.current, takenAtS, description, volumes });
     this.current = name;
   }
 
@@ -39,11 +41,15 @@ export class SimSnapshotTree {
     return formatParent(this.current);
   }
 
-  /** @param settings - The section's other lines. */
-  formatSection(name: string, settings: string): string {
-    const { parent, takenAtS = initialTimeS, description } = this.#nodes.get(name) ?? {};
+  /**
+   * @param settings - The section's other lines.
+   * @param present - The guest's present lines. A migration renames a volume in the snapshots too.
+   */
+  formatSection(name: string, settings: string, present: Readonly<Record<string, string>>): string {
+    const { parent, takenAtS = initialTimeS, description, volumes = {} } = this.#nodes.get(name) ?? {};
     const comment = description === undefined ? '' : `#${description.replaceAll(':', '%3A')}\n`;
-    return `\n[${name}]\n${comment}${settings}${formatParent(parent)}snaptime: ${takenAtS}\n`;
+    const volumeLines = Object.entries(volumes).map(([key, value]) => `${key}: ${present[key] ?? value}\n`);
+    return `\n[${name}]\n${comment}${settings}${volumeLines.join('')}${formatParent(parent)}snaptime: ${takenAtS}\n`;
   }
 }
 

@@ -8,6 +8,7 @@ export interface SimShare {
   readonly source: string;
   readonly target: string;
   readonly type: 'nfs4' | 'cifs';
+  readonly isReadOnly?: true;
   /** The server's address. */
   readonly server: string;
   /** A share with `x-systemd.automount` is idle, and one with only `noauto` is not mounted on the node. A container keeps its own mount. */
@@ -22,6 +23,15 @@ export function listShares({ spec }: Pick<SimNode, 'spec'>, world: WorldSpec): r
     const state = options.includes('x-systemd.automount') ? 'idle' : options.includes('noauto') ? 'unmounted' : 'mounted';
     return server === undefined
       ? []
-      : [{ source, target, server: resolveHost(world, server), state, type: smbServer === undefined ? 'nfs4' : 'cifs' }];
+      : [
+          {
+            source,
+            target,
+            server: resolveHost(world, server),
+            state,
+            type: smbServer === undefined ? 'nfs4' : 'cifs',
+            ...(options.includes('ro') ? { isReadOnly: true } : {}),
+          },
+        ];
   });
 }

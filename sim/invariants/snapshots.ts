@@ -29,7 +29,9 @@ export function checkSnapshotLeftoversReported({ world, journal, config }: RunHi
     const reported = reports.flatMap(({ node, left }) => (node === title || node === guest.spec.name ? left : [])).join('\n');
     // The next run repeats a deletion that Proxmox VE has refused, as long as the snapshot is intact.
     const isPostponed = (name: string): boolean => guest.refusedDeletions.has(name) && !guest.incomplete.has(name);
-    const kept = names.find((name) => guest.snapshots.includes(name) && !isPostponed(name) && !reported.includes(name));
+    const kept = names
+      .flatMap((name) => [name, `${name}-${guest.vmid}`])
+      .find((name) => guest.snapshots.includes(name) && !isPostponed(name) && !reported.includes(name));
     if (kept !== undefined) return `${title} keeps the snapshot ${kept}, but the run does not say so`;
     const isHalfSaved = [...guest.volumes.values()].some((volume) => volume.findSnapshot(zfsSaveSnapshot) !== undefined);
     if (isHalfSaved && last.type === 'run.finished' && world.node(guest.node).alive) return `${title} keeps half of a save on ZFS`;

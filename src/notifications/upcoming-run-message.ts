@@ -11,8 +11,7 @@ import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../repo
 import {
   findSnapshotKeeping,
   findPlannedBackup,
-  findPlannedDataServer,
-  findReasonForNoSave,
+  findPlannedRollbackLimits,
   findReasonForNoSnapshot,
   isRollbackUncertain,
 } from '../model/plan/protection.ts';
@@ -329,34 +328,33 @@ function listInterruptionFacts(plan: Plan, missingDrivers: readonly Finding[], e
   ];
 }
 
-/** Names the versions that have broken another machine, whether the run installs them or leaves them out. */
+/** Names the versions that have broken another machine or were taken back from one, whether the run installs them or leaves them out. */
 function listSuspectFacts({ machines = [], skippedMachines }: Plan): readonly NoticeLine[] {
-  const planned = describeSuspectUpdates(machines.flatMap(({ suspects = [] }) => suspects));
+  const suspects = machines.flatMap((turn) => turn.suspects ?? []);
   const withheld = [
     ...machines.flatMap(({ set }) => set?.withheld ?? []),
     ...skippedMachines.flatMap(({ failedElsewhere = [] }) => failedElsewhere),
-  ]
-    .filter(({ cause, indirect }) => cause === 'failed-elsewhere' && indirect !== true)
-    .map(({ name, to }) => `${name} ${to}`);
+  ].filter(({ indirect }) => indirect !== true);
+  const describePlanned = (name: string, hasFailed: boolean): readonly NoticeLine[] => {
+    const texts = describeSuspectUpdates(suspects.filter(({ brokenMachines }) => brokenMachines.length > 0 === hasFailed));
+    const paragraphs = texts.map((text) => buildParagraph('important', `${capitalize(text)}, but is in this plan`));
+    return texts.length === 0 ? [] : [[name, formatAllNames(texts), ...paragraphs]];
+  };
+  const describeWithheld = (name: string, wanted: WithholdingCause, hasReason: boolean): readonly NoticeLine[] => {
+    const updates = withheld.filter(({ cause }) => cause === wanted);
+    const listVersions = (some: typeof updates): readonly string[] => [...new Set(some.map((update) => `${update.name} ${update.to}`))];
+    const paragraphs = hasReason
+      ? [...new Set(updates.map(({ reason }) => reason))].flatMap((why) =>
+          describeMachines('minor', listVersions(updates.filter(({ reason }) => reason === why)), `will be ${name} (${why})`),
+        )
+      : describeMachines('minor', listVersions(updates), `will be ${name}`);
+    return updates.length === 0 ? [] : [[name, formatAllNames(listVersions(updates)), ...paragraphs]];
+  };
   return [
-    ...(planned.length === 0
-      ? []
-      : [
-          [
-            'planned despite a failure',
-            formatAllNames(planned),
-            ...planned.map((text) => buildParagraph('important', `${capitalize(text)}, but is in this plan`)),
-          ] as const,
-        ]),
-    ...(withheld.length === 0
-      ? []
-      : [
-          [
-            'held back after a failure elsewhere',
-            formatAllNames([...new Set(withheld)]),
-            ...describeMachines('minor', withheld, 'will be held back after a failure elsewhere'),
-          ] as const,
-        ]),
+    ...describePlanned('planned despite a failure', true),
+    ...describePlanned('planned despite your rollback', false),
+    ...describeWithheld('held back after a failure elsewhere', 'failed-elsewhere', false),
+    ...describeWithheld('held back after your rollback', 'rolled-back-elsewhere', true),
   ];
 }
 
@@ -373,12 +371,22 @@ function listProtectionFacts({ machines = [] }: Plan): readonly NoticeLine[] {
     ...describe(
       'data server, so no automatic rollback',
       'will not be rolled back automatically if the update fails, because that would lose what other machines have stored there meanwhile',
-      (turn) => findPlannedDataServer(turn) !== undefined,
+      (turn) => findPlannedRollbackLimits(turn).dataServer !== undefined,
+    ),
+    ...describe(
+      'shared volume, so no automatic rollback',
+      'will not be rolled back automatically if the update fails, because another guest may use the same volume',
+      (turn) => findPlannedRollbackLimits(turn).volumeSharers !== undefined,
+    ),
+    ...describe(
+      'writable share or host folder, so no automatic rollback',
+      'will not be rolled back automatically if the update fails, because the data on a share or host folder would not go back too',
+      (turn) => findPlannedRollbackLimits(turn).outsideData !== undefined && findPlannedRollbackLimits(turn).dataServer === undefined,
     ),
     ...describe(
       'cannot be saved, so no automatic rollback',
       'will not be rolled back automatically if the update fails, because the latest data cannot be saved first',
-      (turn) => findReasonForNoSave(turn) !== undefined,
+      (turn) => findPlannedRollbackLimits(turn).withoutSave !== undefined,
     ),
     ...describe('snapshot not kept afterwards', 'will keep no snapshot afterwards', (turn) => findSnapshotKeeping(turn)?.days === 0),
     ...describe(

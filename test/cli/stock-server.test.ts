@@ -128,9 +128,9 @@ for (const [title, usedGib, isSpared] of [
 ] as const)
   test(`a folder ${title}`, async () => {
     const storages = { usb: { type: 'dir', content: 'backup', totalBytes: 100 * gib, usedBytes: usedGib * gib } } as const;
-    const guests = { 110: buildContainer('scans', {}, { diskBytes: 230 * gib }) };
+    const guests = { 110: buildContainer('scans', { pending: [securityFix] }, { ...bindMount, diskBytes: 230 * gib }) };
     const { program } = await NightlySite.create(guests, withLocal.replace('local', 'usb'), undefined, [], { storages });
-    assert.equal(/storage usb is on the root file system/.test(unwrap((await program.calls(['check'])).out)), isSpared);
+    assert.equal(/storage usb is on the root file system/.test(unwrap((await program.calls(['plan'])).out)), isSpared);
   });
 
 test('a person hears beforehand how long the save of a container on LVM-thin may take, and if local has no room for it', async () => {
@@ -143,5 +143,6 @@ test('a person hears beforehand how long the save of a container on LVM-thin may
   );
   fillLocal(60 * gib);
   await site.program.clock.pass(60_000);
-  assert.match(unwrap(await print('rollback', 'films', '--dry-run')), /cannot be saved, because storage local is on the root file system/);
+  const { err } = await site.program.calls(['rollback', 'films', '--dry-run']);
+  assert.match(unwrap(err), /cannot be saved, so it was not rolled back.*storage local is on the root file system/);
 });

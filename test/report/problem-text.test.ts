@@ -63,7 +63,6 @@ test('says that saved changes were set aside, and keeps the name of a program', 
     'apt-get failed.',
     'Its changes from 03:00 to 03:03 were set aside.',
   ]);
-  assert.match(describeProblem({ ...base, facts: { ...facts, isSavePartial: true } }, 0).details.join(), /only partly saved/);
 });
 
 test('advises a repair first once going back would cost days of data', () => {

@@ -79,10 +79,10 @@ for (const [title, trial, expected] of rolledBack)
 const backup = (fault: string): Trial => ({ fault: `{ when: ${step('snapshot')} done, guest: 120, next-backup: ${fault} }` });
 
 const leftToOwner: readonly (readonly [string, Trial, RegExp])[] = [
-  ['a database server in a group', { guest: onThin, services: 'mariadb.service' }, /runs a database, so its rollback is left to you/],
+  ['a database server in a group', { guest: onThin, services: 'mariadb.service' }, /left to you, because it runs a database/],
   ['a broker with a tag', { services: 'rabbitmq-server.service', patch: '"tag:web": { snapshot: true }' }, /runs a message broker/],
   ['a server with a suggested line', { services: 'mariadb.service', patch: 'shop: { snapshot: if-possible }' }, /runs a database/],
-  ['no backup storage', { patch: withoutBackup }, /left to you, because it cannot be saved: .* has no backup setting/],
+  ['no backup storage', { patch: withoutBackup }, /left to you, because it cannot be saved first .* has no backup setting/],
   ['no backup storage, with its own entry', { patch: 'shop: { snapshot: true }' }, /left to you, because it cannot be saved/],
   [
     'the backup fails, with its own entry',

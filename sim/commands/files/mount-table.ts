@@ -13,7 +13,9 @@ export function formatMountTable(node: SimNode, world: SimCluster): string {
       wasServing(server, Math.max(guest.startedAtMs, node.mountedAtMs.get(target) ?? -Infinity), world)
     );
   });
-  const lines = shares.map(({ source, target, type }) => `${source} ${target} ${type} rw,relatime 0 0\n`);
+  const lines = shares.map(
+    ({ source, target, type, isReadOnly }) => `${source} ${target} ${type} ${isReadOnly === true ? 'ro' : 'rw'},relatime 0 0\n`,
+  );
   return `/dev/sda1 / ext4 rw,relatime 0 0\nproc /proc proc rw 0 0\n${lines.join('')}`;
 }
 

@@ -3,7 +3,8 @@ import { findNewest } from '../../../src/gates/backups/backup-before-update.ts';
 import { formatGuestTitle } from '../../../src/model/guests/guest.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import type { InspectedSystem } from '../../../src/model/plan/planning-record.ts';
-import { findPlannedBackup, findPlannedDataServer, findReasonForNoSnapshot } from '../../../src/model/plan/protection.ts';
+import { findPlannedBackup, findPlannedRollbackLimits, findReasonForNoSnapshot } from '../../../src/model/plan/protection.ts';
+import type { RollbackLimits } from '../../../src/model/plan/rollback-limits.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
 import { isProxrollSnapshot } from '../../../src/stages/os-patching/clients/guest-snapshots.ts';
 import { findOwningRun, omitSavedStates } from '../../../src/stages/os-patching/clients/vzdump.ts';
@@ -24,7 +25,7 @@ export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, rec
         ...spec,
         ...(turn === undefined || findReasonForNoSnapshot(turn) === undefined ? {} : { withoutSnapshots: true }),
         ...(turn?.steps.some((step) => step.hasExternalSnapshots) === true ? { zfsSnapshots: ['external'] } : {}),
-        ...copyDataServer(spec, turn && findPlannedDataServer(turn)),
+        ...copyHeldData(spec, turn === undefined ? {} : findPlannedRollbackLimits(turn)),
         ...(thickDataBytes === 0 ? {} : { thickDataBytes }),
         ...(backups === undefined ? {} : copyBackups(spec, backups, world, cluster.takenAtMs)),
       },
@@ -74,8 +75,20 @@ const servicesByDataServer: Readonly<Record<DataServer, string>> = {
   'Kubernetes server': 'k3s.service',
 };
 
-function copyDataServer({ inside }: GuestSpec, server: DataServer | undefined): Partial<GuestSpec> {
-  return server === undefined ? {} : { inside: { ...inside, services: [...(inside?.services ?? []), servicesByDataServer[server]] } };
+/** A share becomes one without a server, which is mounted on demand. The node's own folders are in the copied configuration. */
+function copyHeldData({ inside, config = {} }: GuestSpec, { dataServer, outsideData = [] }: RollbackLimits): Partial<GuestSpec> {
+  const fstab = inside?.files?.['/etc/fstab'] ?? '';
+  const known = [fstab, ...Object.values(config)].join(' ').split(/[\s,]/);
+  const paths = outsideData.map((path) => path.replaceAll(' ', '\\040')).filter((path) => path.startsWith('/') && !known.includes(path));
+  if (dataServer === undefined && paths.length === 0) return {};
+  const shares = paths.map((path) => `share ${path} 9p noauto,x-systemd.automount 0 0\n`).join('');
+  return {
+    inside: {
+      ...inside,
+      ...(dataServer === undefined ? {} : { services: [...(inside?.services ?? []), servicesByDataServer[dataServer]] }),
+      ...(shares === '' ? {} : { files: { ...inside?.files, '/etc/fstab': `${fstab}${shares}` } }),
+    },
+  };
 }
 
 /** Each pool gets its threshold as a profile, which has the same effect as lvm.conf. */

@@ -127,11 +127,11 @@ function buildConfigLines(guest: GuestFacts, config: GuestConfig, isLocal: (stor
 /** Volumes and PCI devices are generated elsewhere. A key that occurs several times is repeated, as in the real file. */
 function buildRequirementLines({ needs = [] }: GuestConfig): Readonly<Record<string, string>> {
   const lines: Record<string, string> = {};
-  for (const { key, path, kind, optional } of needs) {
+  for (const { key, path, kind, optional, isReadOnly } of needs) {
     if (kind === 'declared' || /^hostpci/.test(key)) continue;
     const value =
       key === 'lxc.mount.entry'
-        ? `${path.replaceAll(' ', '\\040')} ${path.slice(1).replaceAll(' ', '\\040')} none bind${optional === true ? ',optional' : ''}`
+        ? `${path.replaceAll(' ', '\\040')} ${path.slice(1).replaceAll(' ', '\\040')} none bind${optional === true ? ',optional' : ''}${isReadOnly === true ? ',ro' : ''}`
         : key === 'args'
           ? `-object x,file=${path}`
           : key === 'cicustom'
@@ -156,7 +156,7 @@ function buildStartupLine({ startOrder, startDelayS, shutdownS }: GuestConfig): 
 }
 
 function formatVolume(
-  { key, storage, volume, use, declaredShared, bytes, replicated, backup }: GuestVolume,
+  { key, storage, volume, use, declaredShared, bytes, replicated, backup, isReadOnly }: GuestVolume,
   isLocal: (storage: string) => boolean,
 ): string {
   // The size decides how long a local disk takes to copy, and whether a backup fits.
@@ -167,6 +167,7 @@ function formatVolume(
     ...(/^(mp\d+)$/.test(key) ? [`mp=/mnt/${key}`] : []),
     ...(declaredShared ? ['shared=1'] : []),
     ...(backup === undefined ? [] : [`backup=${backup ? 1 : 0}`]),
+    ...(isReadOnly === true ? ['ro=1'] : []),
     ...(replicated === false ? ['replicate=0'] : []),
     ...(hasSize ? [`size=${bytes === undefined ? localDiskGib : Math.ceil(bytes / 1024 ** 3)}G`] : []),
   ].join(',');

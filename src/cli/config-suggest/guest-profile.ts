@@ -6,6 +6,8 @@ import type { Runtime } from '../../engine/context/runtime.ts';
 import { readWorkloads, workloadQueries } from '../../engine/health/read-workloads.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestListRow } from '../../model/guests/guest.ts';
+import { listOutsideData } from '../../model/guests/outside-data.ts';
+import { listVolumeSharers } from '../../model/guests/shared-volumes.ts';
 import { listKnownWorkloads } from '../../model/health/workload.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
@@ -20,7 +22,7 @@ import { findFreezeHazard } from '../../stages/os-patching/snapshots/freeze-haza
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../../stages/os-patching/machine/machine.ts';
 import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapshot-support.ts';
 import type { DataServer } from '../../model/database-detection/data-servers.ts';
-import { dataServerQueries, identifyDataServer } from '../../stages/os-patching/health/data-servers.ts';
+import { dataServerQueries, identifyDataServer, listShares, shareQueries } from '../../stages/os-patching/health/data-servers.ts';
 import { listTightStorages } from '../../stages/os-patching/storage/backup-size.ts';
 import { findApplicationRecipe, type RecipeSuggestion } from './recipe-detection.ts';
 
@@ -34,6 +36,8 @@ export interface GuestProfile {
     readonly tightStorages: readonly string[];
     readonly mayHangIfFrozen: boolean;
     readonly dataServer: DataServer | 'unknown' | undefined;
+    readonly hasOutsideData: boolean;
+    readonly sharesVolume: boolean;
     readonly appliance: string | undefined;
     readonly recipe: RecipeSuggestion | undefined;
   };
@@ -66,11 +70,12 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
   const machine = guestToMachine(guest, runtime.config);
   const withSnapshot: MachineToPatch = { ...machine, settings: { ...machine.settings, snapshot: true } };
   const hostShell = { shell: runtime.ports.shell, host: getMachineConnectionTarget(machine, cluster, runtime.config) };
-  const { system, marks, programs, listeners, fuseMounts, ...first } = await runQueries(hostShell, {
+  const { system, marks, programs, listeners, fuseMounts, mounts, fstab, ...first } = await runQueries(hostShell, {
     ...workloadQueries,
     system: osReleaseQuery,
     marks: applianceDetectionFilesQuery,
     ...dataServerQueries,
+    ...shareQueries,
     fuseMounts: fuseMountsQuery,
   });
   const reading = await readWorkloads(hostShell, first);
@@ -83,6 +88,8 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
     tightStorages: await listTightStorages(guest, cluster, runtime),
     mayHangIfFrozen: freezeHazard !== undefined,
     dataServer: identifyDataServer(reading, { programs, listeners }) ?? (isComplete ? undefined : 'unknown'),
+    hasOutsideData: listOutsideData(guest, listShares({ mounts, fstab })).length > 0,
+    sharesVolume: listVolumeSharers(guest, cluster).length > 0,
     appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,
     recipe:
       (system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined) ??

@@ -15,8 +15,9 @@ export function predictWayBack({ guest, inside }: GuestProfile, config: Config):
   // An entry with the guest's VMID accepts the risk of a hang.
   const mayHang = inside.mayHangIfFrozen && (config.guests.patch[guest.vmid] ?? findMachineConfigByVmid(config, guest.vmid)) === undefined;
   if (snapshot !== false && inside.canSnapshot && !mayHang) {
-    const keepsData = inside.dataServer !== undefined && inside.dataServer !== 'unknown' && !isSnapshotSetByOwnEntry(config, guest);
-    return snapshot === 'keep' || keepsData || lacksChecksForRollback(settings) ? 'manual-rollback' : 'automatic-rollback';
+    const holdsData = (inside.dataServer !== undefined && inside.dataServer !== 'unknown') || inside.hasOutsideData;
+    const isLimited = inside.sharesVolume || (holdsData && !isSnapshotSetByOwnEntry(config, guest));
+    return snapshot === 'keep' || isLimited || lacksChecksForRollback(settings) ? 'manual-rollback' : 'automatic-rollback';
   }
   if (typeof backup === 'string') return mayHang || inside.tightStorages.includes(backup) ? 'skipped' : 'backup';
   return snapshot === 'if-possible' ? 'none' : 'skipped';

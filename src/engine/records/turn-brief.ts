@@ -28,6 +28,7 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
       evidence: first.evidence || undefined,
       symptoms: first.symptoms,
       setback: later && (failedRollback === undefined ? later.headline : formatCauseWithoutAdvice(later)),
+      rollbackLimit: notes.find(({ code }) => code === 'rollback.withheld')?.headline,
       wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || undefined,
       isUnchanged: judgeTurn(title, state) === 'failed-unchanged' || undefined,
       wasVerified: wasVerifiedAfterFailure(title, state) || undefined,

@@ -14,10 +14,8 @@ export interface RollbackDecisionInput {
   readonly lacksChecks?: boolean;
   /** True if somebody would have to unlock the guest after the rollback. */
   readonly isLockedOut?: boolean;
-  /** True if the guest runs a server with the data of others, and only a group's entry asks for its rollback. */
-  readonly isProtectedServer?: boolean;
-  /** True if the plan has found that the guest cannot be saved. */
-  readonly isPlannedUnsaved?: boolean;
+  /** True if the guest has one of the limits in `model/plan/rollback-limits.ts`. */
+  readonly isLeftToOwner?: boolean;
   readonly isSnapshotOfThisRun: boolean;
   /**
    * The time since the snapshot was requested, or `undefined` if there is no snapshot. The guest may have written data at any point in that time: it may
@@ -30,8 +28,7 @@ export interface RollbackDecisionInput {
 
 export type RollbackRefusal =
   | 'not-enabled'
-  | 'data-server'
-  | 'unsaved'
+  | 'left-to-owner'
   | 'no-checks'
   | 'locked-out'
   | 'foreign-snapshot'
@@ -47,8 +44,7 @@ export function allowsAutomaticRollback(setting: MachineSettings['snapshot']): b
 
 export function decideRollback(facts: RollbackDecisionInput): RollbackDecision {
   if (!allowsAutomaticRollback(facts.setting)) return refuse('not-enabled');
-  if (facts.isProtectedServer === true) return refuse('data-server');
-  if (facts.isPlannedUnsaved === true) return refuse('unsaved');
+  if (facts.isLeftToOwner === true) return refuse('left-to-owner');
   if (facts.lacksChecks === true) return refuse('no-checks');
   if (facts.isLockedOut === true) return refuse('locked-out');
   if (!facts.isSnapshotOfThisRun) return refuse('foreign-snapshot');

@@ -33,7 +33,13 @@ export type SaveProgress =
   /** The save has not begun. `limitMs` is the time for which it may keep the guest stopped. */
   | { readonly state: 'planned'; readonly save: AssessedSave; readonly limitMs: number }
   /** Only a save that release 0.10.0 or an older one has made can have left something out. */
-  | { readonly state: 'made'; readonly leftOut: readonly string[]; readonly hasGuestRunSince: boolean }
+  | {
+      readonly state: 'made';
+      readonly leftOut: readonly string[];
+      readonly hasGuestRunSince: boolean;
+      /** The title of a guest that shares a volume with it, and has run since. */
+      readonly startedSharer?: string;
+    }
   | { readonly state: 'missing' };
 
 /** What keeps the gate closed. */
@@ -42,6 +48,8 @@ export interface SaveGap {
   readonly why: string;
   /** What the owner must do before they ask for the rollback. It is missing if asking is enough. */
   readonly remedy?: RichText;
+  /** True if the data is another guest's, so that `--no-save` does not help. */
+  readonly isBinding?: true;
 }
 
 /** Returns `undefined` if the rollback may go on. */
@@ -52,6 +60,8 @@ export function findSaveGap(progress: SaveProgress, { isWaived }: { readonly isW
       return findPlannedGap(progress.save, progress.limitMs);
     case 'made':
       if (progress.hasGuestRunSince) return { why: 'it has been started again, and what it has written since is not saved' };
+      if (progress.startedSharer !== undefined)
+        return { why: `${progress.startedSharer} has been started meanwhile, and what it has written to their shared volume is not saved` };
       return findOmissions('lacks', progress.leftOut);
     case 'missing':
       return { why: 'nothing has saved its present state' };

@@ -151,6 +151,8 @@ export interface RequiredHostPath {
    */
   readonly kind: 'system' | 'file' | 'script' | 'declared' | 'data';
   readonly optional?: true;
+  /** True if `lxc.mount.entry` mounts it with `ro`. */
+  readonly isReadOnly?: true;
   /** True if the path is needed to start the guest, but not to migrate it live. */
   readonly atStart?: true;
 }
@@ -180,6 +182,8 @@ export interface GuestVolume {
   readonly replicated?: false;
   /** The option `backup`, if it is set. Its default is true for a VM's disk, and false for a container's mount point. */
   readonly backup?: boolean;
+  /** True for a bind mount with `ro=1`. */
+  readonly isReadOnly?: true;
   /** The template's base image, if the volume is a linked clone. */
   readonly cloneOf?: string;
 }

@@ -2,7 +2,8 @@
 import { pluralize, formatShortList } from '../text/format.ts';
 import type { MachinePlan } from './plan.ts';
 import { type SnapshotKeeping, getStepKindWithoutStage, hasStepRole, type PlannedBackup } from './step.ts';
-import type { DataServer } from '../database-detection/data-servers.ts';
+import { omitUndefined } from '../omit-undefined.ts';
+import { describeRollbackLimit, type RollbackLimits } from './rollback-limits.ts';
 
 type Turn = Pick<MachinePlan, 'steps'>;
 
@@ -32,13 +33,10 @@ export function isRollbackUncertain({ steps }: Turn): boolean {
   return steps.some(({ rollbackMode, hasExternalSnapshots }) => rollbackMode === 'automatic' && hasExternalSnapshots === true);
 }
 
-/** Returns the server in a guest that keeps a group's entry from rolling it back. */
-export function findPlannedDataServer({ steps }: Turn): DataServer | undefined {
-  return steps.find(({ dataServer }) => dataServer !== undefined)?.dataServer;
-}
-
-export function findReasonForNoSave({ steps }: Turn): string | undefined {
-  return steps.find(({ withoutSave }) => withoutSave !== undefined)?.withoutSave;
+export function findPlannedRollbackLimits({ steps }: Turn): RollbackLimits {
+  const { volumeSharers, dataServer, outsideData, withoutSave } =
+    steps.find(({ kind }) => getStepKindWithoutStage(kind) === 'snapshot') ?? {};
+  return omitUndefined({ volumeSharers, dataServer, outsideData, withoutSave });
 }
 
 const freezeTexts: Readonly<Record<NonNullable<PlannedBackup['freeze']>, string>> = {
@@ -53,7 +51,7 @@ export function listBackupOmissions({ leftOut, excludedPaths }: Pick<PlannedBack
 export function describePlannedBackup({ storage, freeze, ...contents }: PlannedBackup): readonly string[] {
   const leftOut = listBackupOmissions(contents);
   return [
-    `backup to ${storage} first, unless it has a recent one there`,
+    `backup to ${storage} first`,
     ...(leftOut.length === 0 ? [] : [`not in the backup: ${formatShortList(leftOut)}`]),
     ...(freeze === undefined ? [] : [freezeTexts[freeze]]),
   ];
@@ -63,9 +61,8 @@ export function describePlannedBackup({ storage, freeze, ...contents }: PlannedB
 function describeRollback(turn: Turn): readonly string[] {
   if (turn.steps[0]?.guest === undefined || !changesSoftware(turn)) return [];
   if (!takesSnapshot(turn)) return [findPlannedBackup(turn) === undefined ? 'no rollback' : 'restore by hand'];
-  const [server, unsaved] = [findPlannedDataServer(turn), findReasonForNoSave(turn)];
-  if (server !== undefined) return [`rollback by hand, because it runs a ${server}`];
-  if (unsaved !== undefined) return [`rollback by hand, because it cannot be saved first (${unsaved})`];
+  const limit = describeRollbackLimit(findPlannedRollbackLimits(turn));
+  if (limit !== undefined) return [`rollback by hand, because ${limit}`];
   if (isRollbackUncertain(turn)) return ['automatic rollback, unless another tool takes a ZFS snapshot meanwhile'];
   return turn.steps.flatMap(({ rollbackMode }) =>
     rollbackMode === undefined ? [] : [rollbackMode === 'automatic' ? 'automatic rollback' : 'rollback by hand'],

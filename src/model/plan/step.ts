@@ -19,6 +19,7 @@ import {
 } from './machine-steps.ts';
 import type { RestoredResources } from '../guests/guest-restore.ts';
 import type { DataServer } from '../database-detection/data-servers.ts';
+import type { VolumeSharer } from '../guests/shared-volumes.ts';
 import type { RollbackSave } from './rollback-save.ts';
 
 export type StepId = string;
@@ -194,6 +195,10 @@ export interface MachineStep extends StepBase {
   readonly keeping?: SnapshotKeeping;
   /** Set on the snapshot step if the rollback is left to the owner, because only a group's entry asks for it and the guest runs this. */
   readonly dataServer?: DataServer;
+  /** Set on the snapshot step if the rollback is left to the owner, because the guest writes to these shares or folders of its node. */
+  readonly outsideData?: readonly string[];
+  /** Set on the snapshot step if the rollback is left to the owner, because these guests use the same volumes. */
+  readonly volumeSharers?: readonly VolumeSharer[];
   /** Set on the snapshot step if the rollback is left to the owner: why the guest's state could not be saved before it. */
   readonly withoutSave?: string;
   /** Set on the step that saves the guest's state, if a person has asked for the rollback. An automatic one decides at its shutdown. */

@@ -25,6 +25,8 @@ const turnBriefSchema = z.object({
   stuckVmids: z.array(z.number()).readonly().optional(),
   /** A later failure that the advice is about, such as that of the rollback. */
   setback: z.string().optional(),
+  /** Says that the rollback was left to the owner, and why. */
+  rollbackLimit: z.string().optional(),
   /** True if any of its causes is that the machine has stopped, has not come back or has failed its verification. */
   wasFoundDown: z.literal(true).optional(),
   /** True if the turn has failed before its first change. */

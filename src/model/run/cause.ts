@@ -12,6 +12,7 @@ export type CauseCode =
   | 'remark'
   | 'restart.due'
   | 'restart.withheld'
+  | 'rollback.withheld'
   | 'turn.doubtful'
   | 'turn.interrupted'
   | 'turn.skipped'

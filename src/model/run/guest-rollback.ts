@@ -33,6 +33,8 @@ export interface GuestRollback {
   /** The versions that later runs leave out. Releases up to 0.9.0 did not store it, and suspected all `updates`. */
   readonly suspects?: readonly PackageChange[];
   readonly skipsSave?: true;
+  /** The run whose unfinished restore this one ends. It neither saves nor restores anything anew. */
+  readonly resumes?: string;
 }
 
 /** A return to one of proxroll's snapshots that a person has made in Proxmox VE. It counts as `proxroll rollback GUEST`. */

@@ -193,8 +193,7 @@ function stateFailedRollback(turn: MachinePatchOutcome, state: RunState): Machin
   const saved = state.copyChecks?.find(({ subject, copy }) => subject === turn.node && copy.run === state.run && isSavedState(copy))?.copy;
   const facts = omitUndefined({
     failedRollback: judgeFailedRollback(turn.node, state),
-    isSaved: saved !== undefined || undefined,
-    isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
+    isSaved: (saved !== undefined && (saved.backup?.leftOut.length ?? 0) === 0) || undefined,
   } as const);
   const outcome = describeFailedRollback(facts).map(toRemark);
   return stateCauses(turn.node, 'important', 'notRolledBack', [...listRemainingCauses(turn), ...outcome]);

@@ -46,6 +46,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
     facts.unusedUpdate && `the first suspect is ${facts.unusedUpdate.description}`,
     describeMissingFix(problem, nowMs),
     describeConsequence(problem, nowMs),
+    kind === 'damage' && facts.rollbackLimit,
     ...describeFailedRollback(facts),
   ].flatMap((text) => text || []);
   const advice = addRetryAdvice(chooseAdvice(problem, nowMs), problem).map((step) => endWaiting(step, problem, nowMs));
@@ -180,10 +181,9 @@ function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowM
 }
 
 function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: MachineProblem, nowMs: number): string | undefined {
-  const { code, rollback, isSaved, isSavePartial, setback } = facts;
-  const saved = isSavePartial === true ? 'only partly saved' : 'set aside';
+  const { code, rollback, isSaved, setback } = facts;
   if (rollback !== undefined)
-    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? saved : 'lost'}`;
+    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? 'set aside' : 'lost'}`;
   if (isUnconfirmed === true) return setback ?? 'it has not been checked since, so see whether it works';
   if (setback === undefined && facts.wasVerified === true && facts.isUnverified !== true) return 'it passed its verification afterwards';
   const isInCause = (code === 'rejoin.deadline' && facts.failedRollback === undefined) || facts.state === 'failed-later';
@@ -192,15 +192,14 @@ function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: Mach
 }
 
 /** Says how a rollback that a person has asked for has left the guest, as far as that is known. */
-export function describeFailedRollback({ failedRollback, isSaved, isSavePartial }: ProblemFacts): readonly string[] {
+export function describeFailedRollback({ failedRollback, isSaved }: ProblemFacts): readonly string[] {
   if (failedRollback === undefined) return [];
   const starts = {
     'started-unchanged': ['it was started again with its present data'],
     started: ['it was started again, but its disks may be partly rolled back'],
     unknown: [],
   };
-  const saved = isSavePartial === true ? 'partly saved' : 'saved';
-  return [...starts[failedRollback], ...(isSaved === true ? [`its state from before the attempt is ${saved}`] : [])];
+  return [...starts[failedRollback], ...(isSaved === true ? ['its state from before the attempt is saved'] : [])];
 }
 
 export function formatDetailsCommand({ machine, vmid }: MachineProblem): string {

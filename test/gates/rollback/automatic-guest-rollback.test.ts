@@ -26,7 +26,7 @@ const refusals: readonly (readonly [title: string, facts: Partial<RollbackDecisi
   ['with snapshot: keep', { setting: 'keep' }, 'not-enabled'],
   ['with snapshot: false', { setting: false }, 'not-enabled'],
   ['of a guest whose update command no check can judge', { lacksChecks: true }, 'no-checks'],
-  ["of a server with the data of others, which only a group's entry asks for", { isProtectedServer: true }, 'data-server'],
+  ["of a server with the data of others, which only a group's entry asks for", { isLeftToOwner: true }, 'left-to-owner'],
   ['of a guest that somebody would have to unlock', { isLockedOut: true }, 'locked-out'],
   ['to the snapshot of an earlier run', { isSnapshotOfThisRun: false }, 'foreign-snapshot'],
   ['for a failure that the upgrade did not cause', { isCausedByUpgrade: false }, 'other-cause'],

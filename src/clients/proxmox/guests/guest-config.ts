@@ -299,7 +299,8 @@ function parseContainerVolume(key: string, value: string): GuestVolume | undefin
   const volume = getPropertyStringUnnamedValue(value, 'volume');
   if (volume === undefined) return undefined;
   const use = volume.startsWith('/') ? 'bind-mount' : 'disk';
-  return { key, ...parseStorageName(volume), volume, use, ...parseVolumeOptions(value, volume) };
+  const isReadOnly = use === 'bind-mount' && parsePveBoolean(getPropertyStringValue(value, 'ro')) === true;
+  return { key, ...parseStorageName(volume), volume, use, ...parseVolumeOptions(value, volume), ...(isReadOnly ? { isReadOnly } : {}) };
 }
 
 function parseVolumeOptions(

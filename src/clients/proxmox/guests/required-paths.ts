@@ -3,6 +3,7 @@
  * qemu-server, pve-container's prestart hook, PVE::GuestHelpers and LXC.
  */
 import type { GuestKind, GuestVolume, RequiredHostPath } from '../../../model/guests/guest.ts';
+import { isMountedReadOnly } from '../../linux/share-mounts.ts';
 import { getPropertyStringUnnamedValue, getPropertyStringValue } from './property-string.ts';
 
 type Keys = readonly (readonly [key: string, value: string])[];
@@ -73,7 +74,10 @@ function parseMountEntry(key: string, value: string): readonly RequiredHostPath[
   const path = source.replace(/\\([0-7]{3})/g, (_whole, octal: string) => String.fromCharCode(parseInt(octal, 8)));
   if (!/^\/(?!\/)/.test(path)) return [];
   const optional = options.split(',').includes('optional');
-  return [{ key, path, kind: isSystemPath(path) ? 'system' : 'data', ...(optional ? { optional } : {}) }];
+  const kind = isSystemPath(path) ? 'system' : 'data';
+  return [
+    { key, path, kind, ...(optional ? { optional } : {}), ...(kind === 'data' && isMountedReadOnly(options) ? { isReadOnly: true } : {}) },
+  ];
 }
 
 /** These paths exist on every node or are shared across the cluster. */

@@ -84,8 +84,9 @@ export function wasDeletionRefusedForNow(log: string): boolean {
   return wasCommandRefusedByLock(log) || isSnapshotNeededByReplication(log);
 }
 
-export function getRunSnapshotName(run: string): string {
-  return `proxroll-${assertValidRunId(run)}`;
+/** @param vmid - Set for a guest that shares a volume with another, whose snapshot must have another name. */
+export function getRunSnapshotName(run: string, vmid?: number): string {
+  return `proxroll-${assertValidRunId(run)}${vmid === undefined ? '' : `-${vmid}`}`;
 }
 
 /** Names the snapshot of the state that a run's rollback discards. */
@@ -98,7 +99,7 @@ export function getSavedSnapshotName(run: string): string {
  * match.
  */
 export function isProxrollSnapshot(name: string): boolean {
-  return /^proxroll-\d{8}-\d{4}-[0-9a-f]{4}(?:-saved)?$/.test(name);
+  return /^proxroll-\d{8}-\d{4}-[0-9a-f]{4}(?:-saved|-\d{3,9})?$/.test(name);
 }
 
 /** Unlike a saved state, such a snapshot is a way back. */
@@ -107,7 +108,7 @@ export function isSnapshotBeforeUpdate(name: string): boolean {
 }
 
 export function findRunOfSnapshot(name: string): string | undefined {
-  return isProxrollSnapshot(name) ? name.slice('proxroll-'.length).replace(/-saved$/, '') : undefined;
+  return isProxrollSnapshot(name) ? /\d{8}-\d{4}-[0-9a-f]{4}/.exec(name)?.[0] : undefined;
 }
 
 type SnapshotPurpose = 'update' | 'saved-state' | 'save-base';

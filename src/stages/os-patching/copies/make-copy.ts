@@ -18,7 +18,8 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
-import { getRunSnapshotName, getSavedSnapshotName, guestSnapshotsQuery, takeSnapshotArgv } from '../clients/guest-snapshots.ts';
+import { getSavedSnapshotName, guestSnapshotsQuery, takeSnapshotArgv } from '../clients/guest-snapshots.ts';
+import { getTurnSnapshotName } from '../machine/snapshot-name.ts';
 import { findBackupFailureCause, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
 import { getStepStartMs, type GuestJobTargetAndState } from '../guest-tasks/guest-jobs.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
@@ -73,7 +74,7 @@ export type CopyProgress =
 export async function startCopy(step: MachineStep, order: CopyOrder, context: RunContext): Promise<CopyFailure | undefined> {
   const { run } = context.state();
   if (order.kind === 'snapshot') {
-    const [{ hostShell, unit, guest }, name] = [order.tool, getSnapshotName(order, run)];
+    const [{ hostShell, unit, guest }, name] = [order.tool, getSnapshotName(step, order, context)];
     if (!(await runQuery(hostShell, guestSnapshotsQuery(guest))).includes(name))
       await startSystemdJob(hostShell, unit, takeSnapshotArgv(guest, name));
     return undefined;
@@ -100,12 +101,12 @@ function toObstacle(error: unknown): SkipReason {
   throw error;
 }
 
-function getSnapshotName({ purpose }: SnapshotOrder, run: string): string {
-  return purpose === 'update' ? getRunSnapshotName(run) : getSavedSnapshotName(run);
+function getSnapshotName(step: MachineStep, { purpose }: SnapshotOrder, context: RunContext): string {
+  return purpose === 'update' ? getTurnSnapshotName(step, context) : getSavedSnapshotName(context.state().run);
 }
 
 async function readSnapshotProgress(step: MachineStep, order: SnapshotOrder, context: RunContext): Promise<CopyProgress> {
-  const [{ tool, purpose }, name] = [order, getSnapshotName(order, context.state().run)];
+  const [{ tool, purpose }, name] = [order, getSnapshotName(step, order, context)];
   const { hostShell, guest, job } = tool;
   const failed = job.kind === 'failed' ? ({ kind: 'failed', failure: { code: 'failed', why: job.cause } } as const) : undefined;
   // The undo of a failed update removes what its snapshot has left. A save is part of an undo, and must clean up itself.

@@ -1,8 +1,10 @@
-/** Finds out whether a guest runs a server that holds the data of others. */
+/** Finds out whether a guest runs a server that holds the data of others, or keeps its own data on shares. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { optionalQuery, runQueries, type QueryResults } from '../../../clients/core/query.ts';
 import { listeningPortsQuery } from '../../../clients/linux/os-facts.ts';
 import { runningProgramNamesQuery } from '../../../clients/linux/server-processes.ts';
+import { activeMountsAndSharesQuery, fstabMountsAndSharesQuery, mergeShares } from '../../../clients/linux/share-mounts.ts';
+import type { MountedShare } from '../../../model/guests/outside-data.ts';
 import { readWorkloads, workloadQueries } from '../../../engine/health/read-workloads.ts';
 import { findDataServer, type DataServer } from '../../../model/database-detection/data-servers.ts';
 import { listKnownWorkloads, type Workload, type WorkloadReading } from '../../../model/health/workload.ts';
@@ -25,15 +27,26 @@ export function identifyDataServer(
   return findDataServer([...listActiveNames(listKnownWorkloads(reading)), ...valueOrDefault(programs, [])], sockets);
 }
 
+export const shareQueries = { mounts: activeMountsAndSharesQuery, fstab: fstabMountsAndSharesQuery };
+
+export function listShares({ mounts, fstab }: QueryResults<typeof shareQueries>): readonly MountedShare[] {
+  return mergeShares(mounts.known ? mounts.value.shares : [], fstab);
+}
+
+export interface HeldData {
+  readonly dataServer: DataServer | undefined;
+  readonly shares: readonly MountedShare[];
+}
+
 /** A guest that does not answer is left to its turn, which cannot begin without a baseline. */
-export async function readDataServer(hostShell: HostShell): Promise<DataServer | undefined> {
+export async function readHeldData(hostShell: HostShell): Promise<HeldData> {
   const engines = { docker: optionalQuery(workloadQueries.docker), podman: optionalQuery(workloadQueries.podman) };
   try {
-    const results = await runQueries(hostShell, { ...workloadQueries, ...engines, ...dataServerQueries });
-    return identifyDataServer(await readWorkloads(hostShell, results), results);
+    const results = await runQueries(hostShell, { ...workloadQueries, ...engines, ...dataServerQueries, ...shareQueries });
+    return { dataServer: identifyDataServer(await readWorkloads(hostShell, results), results), shares: listShares(results) };
   } catch (error) {
     if (!(error instanceof ShellError)) throw error;
-    return undefined;
+    return { dataServer: undefined, shares: [] };
   }
 }
 

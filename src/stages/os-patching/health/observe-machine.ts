@@ -24,7 +24,7 @@ import { netstatListenersQuery } from '../clients/openrc.ts';
 import { openrcStartupQuery, startJobsQuery, type Startup } from '../clients/startup.ts';
 import { buildAutostartKey, listBaselineWorkloads, serializeListener, type MachineHealthBaseline } from './recorded-baseline.ts';
 import { observeBaselineWorkers, observeWorkers } from './observe-workers.ts';
-import { activeMountsAndSharesQuery, fstabMountsAndSharesQuery } from '../../../clients/linux/share-mounts.ts';
+import { activeMountsAndSharesQuery, fstabMountsAndSharesQuery, mergeShares } from '../../../clients/linux/share-mounts.ts';
 import { formatFileServers } from './file-servers.ts';
 
 export interface MachineObservation extends LookupResult {
@@ -57,7 +57,7 @@ type HealthResults = QueryResults<typeof healthQueries>;
 export async function observeBaseline(hostShell: HostShell, ignoredServices: readonly string[] = []): Promise<MachineHealthBaseline> {
   const results = await runQueries(hostShell, { ...healthQueries, hosts: repositoryHostsQuery });
   unwrapQueryResultOrThrow(results.start);
-  const { paths: mounts, servers } = unwrapQueryResultOrThrow(results.mounts);
+  const { paths: mounts, servers, shares } = unwrapQueryResultOrThrow(results.mounts);
   const listeners = unwrapQueryResultOrThrow(chooseListeners(results))?.filter(isFixed) ?? [];
   const lists = toLists(results);
   const { service, container } = await readWorkloads(hostShell, results);
@@ -81,6 +81,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
   const bootShares = mounts.filter((path) => fstab.known && fstab.value.bootShares.includes(path));
   const nofailShares = mounts.filter((path) => fstab.known && fstab.value.nofailShares.includes(path));
   const fileServers = formatFileServers([...servers, ...(fstab.known ? fstab.value.servers : [])], lists['addresses'] ?? []);
+  const writableShares = [...new Set(mergeShares(shares, fstab).flatMap(({ path, isWritable }) => (isWritable ? path : [])))];
   const resolvedName = findResolvedName(names, lookups);
   return {
     ...lists,
@@ -97,6 +98,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
     ...(bootShares.length === 0 ? {} : { bootShares }),
     ...(nofailShares.length === 0 ? {} : { nofailShares }),
     ...(fileServers.length === 0 ? {} : { fileServers }),
+    ...(writableShares.length === 0 ? {} : { writableShares }),
     ...(resolvedName === undefined ? {} : { resolves: [resolvedName] }),
   };
 }

@@ -16,6 +16,7 @@ import { createMachineStep, type MachineStepHandler } from '../../../engine/cont
 import type { PlannedMachine } from '../../../engine/context/runtime.ts';
 import { getMachineId, type MachineToPatch } from '../machine/machine.ts';
 import { planUpdateCommand } from '../../../model/plan/update-command.ts';
+import { describeRollbackLimit } from '../../../model/plan/rollback-limits.ts';
 import { listPackageNotes } from '../../../model/rejected-versions/rejection-text.ts';
 import { describePackageCount } from '../../../model/plan/package-changes.ts';
 import { describeRestartCauses } from '../../../model/plan/possible-restarts.ts';
@@ -129,7 +130,9 @@ export function planMachinePatching(
     snapshot,
     withoutSnapshot,
     hasExternalSnapshots,
+    volumeSharers,
     dataServer,
+    outsideData,
     withoutSave,
     keeping,
     backup,
@@ -203,10 +206,10 @@ export function planMachinePatching(
   };
   const restartStep = (why: string) =>
     step('restart', why, { ...(isVoting ? { isVoting } : {}), ...(tool === 'apt' ? {} : { packageManager: tool }), ...commandOnly });
+  const limits = omitUndefined({ volumeSharers, dataServer, outsideData, withoutSave });
   const mayRollBack =
     snapshot &&
-    dataServer === undefined &&
-    withoutSave === undefined &&
+    describeRollbackLimit(limits) === undefined &&
     allowsAutomaticRollback(settings.snapshot) &&
     changesSoftware &&
     !lacksChecksForRollback(settings) &&
@@ -248,7 +251,7 @@ export function planMachinePatching(
         ? [
             step('snapshot', 'taking a snapshot in case the upgrade breaks something', {
               rollbackMode: mayRollBack ? 'automatic' : 'manual',
-              ...omitUndefined({ dataServer, withoutSave }),
+              ...limits,
               ...(hasExternalSnapshots === true ? { hasExternalSnapshots } : {}),
               ...omitUndefined({ keeping }),
             }),

@@ -1,30 +1,35 @@
 /** Finds what leaves a guest's rollback to its owner although its setting `snapshot` asks for an automatic one. */
+import type { MachineSettings } from '../../../config/guest-patching.ts';
 import { isSnapshotSetByOwnEntry } from '../../../config/rollback-consent.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
 import { allowsAutomaticRollback } from '../../../gates/rollback/automatic-guest-rollback.ts';
 import { findSaveGap, maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
-import type { GuestFacts } from '../../../model/guests/guest.ts';
-import type { MachineSettings } from '../../../config/guest-patching.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import { listOutsideData } from '../../../model/guests/outside-data.ts';
+import { listVolumeSharers } from '../../../model/guests/shared-volumes.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import type { MachineStep } from '../../../model/plan/step.ts';
-import { readDataServer } from '../health/data-servers.ts';
+import { describeRollbackLimit, type RollbackLimits } from '../../../model/plan/rollback-limits.ts';
+import { readHeldData } from '../health/data-servers.ts';
 import { lacksChecksForRollback } from '../machine/command-only.ts';
 import { getMachineConnectionTarget, type MachineToPatch } from '../machine/machine.ts';
 import { planRollbackSave, predictRollbackSave } from '../saved-state/plan-save.ts';
 
-export type RollbackLimits = Pick<MachineStep, 'dataServer' | 'withoutSave'>;
+type PlanRuntime = Pick<Runtime, 'ports' | 'config'>;
 
-export async function readRollbackLimits(
-  machine: MachineToPatch,
-  cluster: ClusterState,
-  runtime: Pick<Runtime, 'ports' | 'config'>,
-): Promise<RollbackLimits> {
+export async function readRollbackLimits(machine: MachineToPatch, cluster: ClusterState, runtime: PlanRuntime): Promise<RollbackLimits> {
   const [{ guest, settings }, { ports, config }] = [machine, runtime];
-  if (guest === undefined || !allowsAutomaticRollback(settings.snapshot) || lacksChecksForRollback(settings)) return {};
-  const inside = { shell: ports.shell, host: getMachineConnectionTarget(machine, cluster, config) };
-  const dataServer = isSnapshotSetByOwnEntry(config, guest) ? undefined : await readDataServer(inside);
-  if (dataServer !== undefined) return { dataServer };
+  if (guest === undefined) return {};
+  // These also decide the snapshot's name, so they are listed with every setting.
+  const volumeSharers = listVolumeSharers(guest, cluster);
+  if (volumeSharers.length > 0) return { volumeSharers };
+  if (!allowsAutomaticRollback(settings.snapshot) || lacksChecksForRollback(settings)) return {};
+  if (!isSnapshotSetByOwnEntry(config, guest)) {
+    const { dataServer, shares } = await readHeldData({ shell: ports.shell, host: getMachineConnectionTarget(machine, cluster, config) });
+    const folders = listOutsideData(guest, shares);
+    const limits = omitUndefined({ dataServer, outsideData: folders.length === 0 ? undefined : folders });
+    if (describeRollbackLimit(limits) !== undefined) return limits;
+  }
   return omitUndefined({ withoutSave: await predictSaveGap(guest, settings, cluster, runtime) });
 }
 
@@ -33,7 +38,7 @@ export async function predictSaveGap(
   guest: GuestFacts,
   settings: Pick<MachineSettings, 'backup'>,
   cluster: ClusterState,
-  runtime: Pick<Runtime, 'ports' | 'config'>,
+  runtime: PlanRuntime,
 ): Promise<string | undefined> {
   const predicted = await predictRollbackSave(guest, settings, cluster, runtime);
   const save = predicted.kind === 'backup' ? await planRollbackSave(guest, settings, cluster, runtime) : predicted;

@@ -19,7 +19,9 @@ import { readUpgradeWriteBytes } from '../storage/upgrade-writes.ts';
 import { findEarlierSnapshotShortage } from '../snapshots/snapshot-shortage.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
 import { findCopyPileUp } from '../copies/retention-policy.ts';
-import { readRollbackLimits, type RollbackLimits } from './rollback-limits.ts';
+import { readRollbackLimits } from './rollback-limits.ts';
+import type { RollbackLimits } from '../../../model/plan/rollback-limits.ts';
+import { describeVolumeSharers, findVolumeOwner, listVolumeSharers } from '../../../model/guests/shared-volumes.ts';
 import { planSnapshotKeeping } from '../copies/keep-obstacles.ts';
 
 export interface Protection extends RollbackLimits {
@@ -55,18 +57,26 @@ export async function chooseProtection(
     (settings.snapshot === false ? undefined : await findSnapshotSpaceShortage(guest, cluster, runtime, readWriteBytes)) ??
     findSnapshotPileUp(machine, record) ??
     (typeof settings.backup === 'string' ? await findEarlierSnapshotShortage(record, runtime.ports.store) : undefined);
-  if (settings.snapshot !== false && obstacle === undefined)
+  const planAlternative = async (storage: string): Promise<PlannedBackup | SkipReason> =>
+    (await findFreezeHazard(guest, mounts, ['backup', storage], cluster, runtime)) ??
+    planBackup(guest, identity, storage, cluster, runtime);
+  if (settings.snapshot !== false && obstacle === undefined) {
+    // On ZFS, a snapshot of another guest's volume would be in the way of that guest's rollback. So it is only the last resort.
+    const lenders = listVolumeSharers(guest, cluster).filter(
+      ({ volume = '', isAttachedToBoth }) => isAttachedToBoth === true && findVolumeOwner(volume) !== guest.vmid,
+    );
+    const backup = lenders.length > 0 && typeof settings.backup === 'string' ? await planAlternative(settings.backup) : undefined;
+    if (backup !== undefined && !('why' in backup)) return { snapshot: false, withoutSnapshot: describeVolumeSharers(lenders), backup };
     return {
       snapshot: true,
       ...omitUndefined({ keeping: await planSnapshotKeeping(guest, cluster, runtime) }),
       ...(await readRollbackLimits(machine, cluster, runtime)),
       hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, listGuestStorages(guest, cluster, runtime.ports.shell))),
     };
+  }
   const unprotected = { snapshot: false, ...omitUndefined({ withoutSnapshot: obstacle?.why }) };
   if (typeof settings.backup !== 'string') return obstacle === undefined || settings.snapshot === 'if-possible' ? unprotected : obstacle;
-  const backup =
-    (await findFreezeHazard(guest, mounts, ['backup', settings.backup], cluster, runtime)) ??
-    (await planBackup(guest, identity, settings.backup, cluster, runtime));
+  const backup = await planAlternative(settings.backup);
   return 'why' in backup ? backup : { ...unprotected, backup };
 }
 

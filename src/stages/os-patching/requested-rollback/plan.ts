@@ -20,6 +20,8 @@ import { formatSuspectSet } from '../../../model/rejected-versions/rejection-tex
 import { formatDuration } from '../../../model/text/format.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { judgeRequestedSave, planRequestedSave } from './requested-save.ts';
+import { describeSharedWork } from './requested-sharing.ts';
+import { describeWaitingMachines } from './waiting-machines.ts';
 import { describeRestoreWork } from './requested-restore.ts';
 import { listRestoredResources } from '../clients/config-text.ts';
 import { assessRestore } from '../restore/assess-restore.ts';
@@ -77,11 +79,13 @@ export async function planRequestedRollback(
     ),
     `discards all changes to its disks and settings since ${formatZonedDateTime(snapshotAtMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - snapshotAtMs))} ago)`,
     ...(restore === undefined ? [] : describeRestoreWork(restore, guest)),
+    ...describeSharedWork(guest, cluster),
     describeRollbackSave(save),
     ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
     ...newer.map((name) => `loses proxroll's newer snapshot ${name}, because its storage can only return to the newest one`),
     isStopped ? 'is stopped now, and will be started and verified' : 'is shut down, started again and verified',
     ...describeLaterRuns(rollback),
+    ...(await describeWaitingMachines(rollback, cluster, runtime)),
   ];
   return { machines: [{ stage, node: title, steps, plannedWork }], skippedMachines: [] };
 }

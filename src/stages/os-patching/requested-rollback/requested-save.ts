@@ -17,6 +17,8 @@ import { mapQueryResult } from '../../../model/query-result.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { assessRestore } from '../restore/assess-restore.ts';
 import { planRollbackSave } from '../saved-state/plan-save.ts';
+import { checkSaveCoverage } from '../saved-state/save-coverage.ts';
+import { findSharerObstacle } from './requested-sharing.ts';
 
 export async function planRequestedSave(
   { skipsSave, snapshot }: GuestRollback,
@@ -26,23 +28,27 @@ export async function planRequestedSave(
 ): Promise<AssessedSave> {
   if (skipsSave) return declinedSave;
   const settings = getGuestSettings(runtime.config, guest);
-  if (!isBackupName(snapshot)) return planRollbackSave(guest, settings, cluster, runtime, snapshot);
+  const checkCoverage = (save: AssessedSave): Promise<AssessedSave> => checkSaveCoverage(save, guest, snapshot, cluster, runtime);
+  if (!isBackupName(snapshot)) return checkCoverage(await planRollbackSave(guest, settings, cluster, runtime, snapshot));
   // A volume that the restore leaves alone is not missing from the save.
   const restore = await assessRestore(guest, snapshot, cluster, runtime);
   const untouched =
     restore.kind === 'possible' ? restore.untouched.filter((one) => !isInBackup(guest.kind, one)).map(({ key }) => key) : [];
   const config = mapQueryResult(guest.config, (all) => ({ ...all, volumes: all.volumes.filter(({ key }) => !untouched.includes(key)) }));
-  return planRollbackSave({ ...guest, config }, settings, cluster, runtime, snapshot);
+  return checkCoverage(await planRollbackSave({ ...guest, config }, settings, cluster, runtime, snapshot));
 }
 
-/** Refuses a rollback that cannot be saved, so that the person chooses between a remedy and `--no-save` before the guest stops. */
+/** Refuses a rollback that would lose a write of this guest or another, so that the person can act before the guest stops. */
 export async function findSaveObstacle(
   rollback: GuestRollback,
   guest: GuestFacts,
   cluster: ClusterState,
   runtime: Runtime,
 ): Promise<Finding | undefined> {
-  return judgeRequestedSave(rollback, await planRequestedSave(rollback, guest, cluster, runtime), runtime);
+  return (
+    findSharerObstacle(rollback, guest, cluster) ??
+    judgeRequestedSave(rollback, await planRequestedSave(rollback, guest, cluster, runtime), runtime)
+  );
 }
 
 export function judgeRequestedSave(rollback: GuestRollback, save: AssessedSave, { config }: Pick<Runtime, 'config'>): Finding | undefined {

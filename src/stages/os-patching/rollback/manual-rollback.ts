@@ -7,6 +7,7 @@ import { formatZfsSnapshot, isZfsSnapshotNamed, type ZfsSnapshot } from '../../.
 import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatShortList } from '../../../model/text/format.ts';
+import { findSharerOfSnapshot } from '../machine/snapshot-name.ts';
 import { formatDeleteSnapshotCommand } from '../snapshots/snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 import { readZfsSnapshotsWithHolds } from '../storage/zfs-volumes.ts';
@@ -78,9 +79,17 @@ export function listNewerSnapshotRemovals(
   return listDistinctTexts(
     listRollbackBlockers(zfs, snapshot).flatMap((newer) => [
       ...(newer.holds ?? []).map((tag) => cmd`zfs release ${posixQuote(tag)} ${posixQuote(formatZfsSnapshot(newer))}`),
-      newer.isInConfig ? formatDeleteSnapshotCommand(guest, newer.name) : cmd`zfs destroy ${posixQuote(formatZfsSnapshot(newer))}`,
+      formatRemoval(guest, newer),
     ]),
   );
+}
+
+/** The snapshot of a guest that shares the volume is in that guest's configuration, and has its VMID in the name. */
+function formatRemoval(guest: Pick<GuestFacts, 'kind' | 'vmid'>, snapshot: ZfsSnapshot): RichText {
+  const vmid = findSharerOfSnapshot(snapshot.name) ?? guest.vmid;
+  return snapshot.isInConfig
+    ? formatDeleteSnapshotCommand({ kind: guest.kind, vmid }, snapshot.name)
+    : cmd`zfs destroy ${posixQuote(formatZfsSnapshot(snapshot))}`;
 }
 
 export function describeLostSnapshots(snapshot: string, { zfs = [] }: ManualRollbackFacts): string {

@@ -1,5 +1,5 @@
 /** Reads from the run's journal the facts that decide whether a guest may be rolled back, and turns a refused rollback into a message. */
-import { isRolledBackToSnapshot } from '../../../engine/turns/turn-progress.ts';
+import { isRolledBackToSnapshot, isStepOfKind } from '../../../engine/turns/turn-progress.ts';
 import { getPlannedSettings } from '../../../engine/context/planned-settings.ts';
 import {
   allowsAutomaticRollback,
@@ -22,7 +22,7 @@ import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { findGuestChange, findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
-import { getRunSnapshotName, isSnapshotBeforeUpdate } from '../clients/guest-snapshots.ts';
+import { isSnapshotBeforeUpdate } from '../clients/guest-snapshots.ts';
 import { getRecordedLists } from '../health/recorded-baseline.ts';
 import { getConfiguredServiceChecks } from '../health/service-probes.ts';
 import { isCommandOnlyPlan } from '../../../model/plan/command-only.ts';
@@ -42,8 +42,13 @@ import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-tex
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { getRequestedSaveLimitMs, maxAutomaticSaveMs, type SaveGap } from '../../../gates/rollback/save-before-rollback.ts';
 import { maxRollbackRequestAgeMs } from '../../../gates/rollback/requested-guest-rollback.ts';
-import { findPlannedSaveGap, findProtectedDataServer } from './own-entry.ts';
-import { adviseOnFailedSave, formatGuestRollbackCommand } from '../../../model/run/guest-rollback.ts';
+import { getRollbackLimits } from './own-entry.ts';
+import { describeRollbackLimit } from '../../../model/plan/rollback-limits.ts';
+import { getTurnSnapshotName } from '../machine/snapshot-name.ts';
+import type { MachineStepName } from '../../../model/plan/machine-steps.ts';
+import { listVolumeSharers, type VolumeSharer } from '../../../model/guests/shared-volumes.ts';
+import { findGuest } from '../storage/read-pools.ts';
+import { adviseOnFailedSave, formatGuestRollbackCommand, toGuestRollbackRequest } from '../../../model/run/guest-rollback.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
 import { findSavedState } from '../saved-state/retrieval-advice.ts';
@@ -106,11 +111,10 @@ export function decideGuestRollback(
   return decideRollback({
     isCausedByUpgrade: cause.isCausedByUpgrade && (getSnapshotTimeMs(step, context) ?? Infinity) >= lostAtMs,
     setting: getPlannedSettings(step, context).snapshot,
-    isProtectedServer: findProtectedDataServer(step, context) !== undefined,
-    isPlannedUnsaved: findPlannedSaveGap(step, context) !== undefined,
+    isLeftToOwner: describeRollbackLimit(getRollbackLimits(step, context)) !== undefined,
     isLockedOut: findMachinePlan(step.node, context.state())?.isRollbackLockedOut === true,
     lacksChecks: lacksRequiredChecks(step, context),
-    isSnapshotOfThisRun: getRollbackSnapshotName(step, context) === getRunSnapshotName(context.state().run),
+    isSnapshotOfThisRun: getRollbackSnapshotName(step, context) === getTurnSnapshotName(step, context),
     snapshotAge: getSnapshotAge(step, context),
   });
 }
@@ -123,10 +127,8 @@ function lacksRequiredChecks(step: MachineStep, context: RunContext): boolean {
   return !getConfiguredServiceChecks(step, context).some(({ name }) => passed.includes(name));
 }
 
-const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
+const refusalTexts: Readonly<Record<Exclude<RollbackRefusal, 'left-to-owner'>, string>> = {
   'not-enabled': 'snapshot: true is not set for this guest',
-  'data-server': 'it holds the data of others, and has no entry of its own with snapshot: true',
-  unsaved: 'its plan has left the rollback to you, because it cannot be saved',
   'locked-out': 'somebody would have to unlock the guest after a rollback',
   'no-checks': 'with upgrade: command, a rollback needs checks that passed before the update',
   'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would discard everything written since then',
@@ -152,7 +154,9 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
     );
   }
   const decision = decideGuestRollback(step, context, { isCausedByUpgrade: true });
-  if (!decision.allowed) throw createRollbackRefusal(step, refusalTexts[decision.reason], context);
+  if (decision.allowed) return;
+  const why = decision.reason === 'left-to-owner' ? describeRollbackLimit(getRollbackLimits(step, context)) : refusalTexts[decision.reason];
+  throw createRollbackRefusal(step, why ?? '', context);
 }
 
 export const manualRollbackAdvice = 'repair the guest, or roll it back manually';
@@ -160,15 +164,21 @@ export const manualRollbackAdvice = 'repair the guest, or roll it back manually'
 /** A person may take back what proxroll must not take back by itself. */
 function adviseRequestedRollback(step: MachineStep, context: RunContext): RichText {
   const snapshot = getRollbackSnapshotName(step, context);
-  if (context.state().guestRollback !== undefined || step.guest === undefined || snapshot === undefined) return manualRollbackAdvice;
+  const { guestRollback } = context.state();
+  if (guestRollback !== undefined) return rich`to try again: ${formatGuestRollbackCommand(toGuestRollbackRequest(guestRollback))}`;
+  if (step.guest === undefined || snapshot === undefined) return manualRollbackAdvice;
   return rich`to undo the update and everything else since its snapshot: ${formatGuestRollbackCommand({ guest: `${step.guest.vmid}`, snapshot })}`;
 }
 
 /** The refusal of the gate in `gates/rollback/save-before-rollback.ts`. */
-export function createUnsavedRefusal(step: MachineStep, { why, remedy }: SaveGap, context: RunContext): PauseError {
+export function createUnsavedRefusal(step: MachineStep, { why, remedy, isBinding }: SaveGap, context: RunContext): PauseError {
   const [snapshot, atMs] = [getRollbackSnapshotName(step, context), getSnapshotTimeMs(step, context)];
   if (step.guest === undefined || snapshot === undefined || atMs === undefined) return createRollbackRefusal(step, why, context);
-  return createRollbackRefusal(step, why, context, adviseOnFailedSave({ guest: `${step.guest.vmid}`, snapshot }, atMs, remedy));
+  const { guestRollback } = context.state();
+  const request = guestRollback === undefined ? { guest: `${step.guest.vmid}`, snapshot } : toGuestRollbackRequest(guestRollback);
+  const advice =
+    isBinding === true ? rich`${remedy ?? ''}, then: ${formatGuestRollbackCommand(request)}` : adviseOnFailedSave(request, atMs, remedy);
+  return createRollbackRefusal(step, why, context, advice);
 }
 
 export function createRollbackRefusal(
@@ -201,7 +211,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   if (context.hosts.get(step.node).through === undefined) return [];
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   if (getStepKindWithoutStage(step.kind) === 'drop-snapshot') {
-    const own = getRunSnapshotName(context.state().run);
+    const own = getTurnSnapshotName(step, context);
     const unlock = cmd`${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
     return [
       {
@@ -235,14 +245,17 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [cmd`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
   const back = rich`on ${hostShell.host.name}: ${joinText([...ha('ignored'), ...commands, ...ha('started')], '; ')}`;
+  // Those commands would neither save the guest nor look at the others.
+  const byHand =
+    listStepSharers(step, context).length > 0 ? '' : rich`; or to do that by hand${describeLostSnapshots(name, facts)}, run ${back}`;
   return [
     {
       ...kept,
-      ...(name === getRunSnapshotName(context.state().run)
+      ...(name === getTurnSnapshotName(step, context)
         ? omitUndefined({ evidence: describeOwnersChoice(step, context) ?? describeAge(step, context) })
         : { headline: `${kept.headline} (from an earlier run)` }),
       preconditions: listRollbackPreconditions(name, facts),
-      advice: rich`to roll back and discard everything written since${formatSnapshotTime(step, name, context)}: ${formatGuestRollbackCommand({ guest: `${guest.vmid}`, snapshot: name })}; or to do that by hand${describeLostSnapshots(name, facts)}, run ${back}`,
+      advice: rich`to roll back and discard everything written since${formatSnapshotTime(step, name, context)}: ${formatGuestRollbackCommand({ guest: `${guest.vmid}`, snapshot: name })}${byHand}`,
     },
     ...(isSaveBase ? [] : [{ ...kept, headline: '', advice: rich`to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}` }]),
   ];
@@ -256,7 +269,30 @@ function findKeptSnapshot(step: MachineStep, context: RunContext): string | unde
 /** Like `describeKeptGuestSnapshot`, with what the guest's storages need for a rollback. */
 export async function readKeptSnapshotNotes(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const name = findKeptSnapshot(step, context);
-  return describeKeptGuestSnapshot(step, context, name === undefined ? {} : await readManualRollbackFacts(step, name, context));
+  const facts = name === undefined ? {} : await readManualRollbackFacts(step, name, context);
+  return [...listRollbackLimitNotes(step, context), ...describeKeptGuestSnapshot(step, context, facts)];
+}
+
+function listStepSharers(step: MachineStep, context: RunContext): readonly VolumeSharer[] {
+  const guest = findGuest(context.getClusterState(), step.guest?.vmid);
+  return guest === undefined ? [] : listVolumeSharers(guest, context.getClusterState());
+}
+
+/** Says why a guest that has its copy was not rolled back as its setting asks. A backup is never restored unasked, so only its data is named. */
+function listRollbackLimitNotes(step: MachineStep, context: RunContext): readonly Cause[] {
+  const getStatus = (name: MachineStepName) => context.state().steps.get(getSiblingStepId(step, name))?.status;
+  if (isStepOfKind(step, 'drop-snapshot', 'drop-backup') || getStatus('roll-back') !== undefined || getStatus('drop-snapshot') === 'done')
+    return [];
+  if (
+    ![getStatus('snapshot'), getStatus('vzdump')].includes('done') ||
+    !allowsAutomaticRollback(getPlannedSettings(step, context).snapshot)
+  )
+    return [];
+  const limits = getRollbackLimits(step, context);
+  const limit = describeRollbackLimit(
+    getStatus('snapshot') === 'done' ? limits : { volumeSharers: listStepSharers(step, context), outsideData: limits.outsideData ?? [] },
+  );
+  return limit === undefined ? [] : [{ code: 'rollback.withheld', headline: `its rollback is left to you, because ${limit}` }];
 }
 
 /** A guest that fails at a restart which an earlier run has left may be broken by the upgrade of that run. */
@@ -268,26 +304,21 @@ function findSnapshotOfEarlierRun({ node, guest }: MachineStep, context: RunCont
 
 /** This is worded before the save. The saved state has a note of its own. */
 export function describeDiscardedWrites(step: MachineStep, context: RunContext): string {
-  return `what was written between${formatSnapshotTime(step, getTimedSnapshotName(context), context) || ' the snapshot'} and the rollback is no longer in the guest`;
+  return `what was written between${formatSnapshotTime(step, getTimedSnapshotName(step, context), context) || ' the snapshot'} and the rollback is no longer in the guest`;
 }
 
 /** The journal has the time of this snapshot only. */
-function getTimedSnapshotName(context: RunContext): string {
-  return context.state().guestRollback?.snapshot ?? getRunSnapshotName(context.state().run);
+function getTimedSnapshotName(step: MachineStep, context: RunContext): string {
+  return context.state().guestRollback?.snapshot ?? getTurnSnapshotName(step, context);
 }
 
 function formatSnapshotTime(step: MachineStep, name: string, context: RunContext): string {
-  const atMs = name === getTimedSnapshotName(context) ? getSnapshotTimeMs(step, context) : undefined;
+  const atMs = name === getTimedSnapshotName(step, context) ? getSnapshotTimeMs(step, context) : undefined;
   return atMs === undefined ? '' : ` ${formatZonedDateTime(atMs)}`;
 }
 
 function describeOwnersChoice(step: MachineStep, context: RunContext): string | undefined {
-  const { snapshot } = getPlannedSettings(step, context);
-  if (snapshot === 'keep') return 'snapshot: keep leaves the rollback to you';
-  const server = allowsAutomaticRollback(snapshot) ? findProtectedDataServer(step, context) : undefined;
-  if (server !== undefined) return `the guest runs a ${server}, so its rollback is left to you`;
-  const unsaved = findPlannedSaveGap(step, context);
-  return unsaved && `its rollback is left to you, because it cannot be saved: ${unsaved}`;
+  return getPlannedSettings(step, context).snapshot === 'keep' ? 'snapshot: keep leaves the rollback to you' : undefined;
 }
 
 /** The text may be read days later, so it gives an age only as the reason why the guest was not rolled back. */

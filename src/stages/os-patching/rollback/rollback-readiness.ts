@@ -6,7 +6,8 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { hasSyncWaitTimedOut } from '../../pve/migration/running-syncs.ts';
 import { withGuestLockAndSync } from '../guest-tasks/guest-lock.ts';
 import { findSilentFileServer } from '../health/file-servers.ts';
-import { createRollbackRefusal, manualRollbackAdvice, getRollbackTimeLeftMs } from './rollback-facts.ts';
+import { createRollbackRefusal, createUnsavedRefusal, manualRollbackAdvice, getRollbackTimeLeftMs } from './rollback-facts.ts';
+import { judgeVolumeSharers, readVolumeSharers } from './volume-sharers.ts';
 import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
@@ -41,6 +42,8 @@ async function assertRollbackPossible(step: MachineStep, context: RunContext): P
     const advice = 'once that server works, restart the guest; otherwise repair the guest, or roll it back manually';
     throw createRollbackRefusal(step, `its file server ${server} does not answer, which may explain the failure`, context, advice);
   }
+  const sharing = step.guest && judgeVolumeSharers(await readVolumeSharers(step.guest.vmid, context), context.state());
+  if (sharing !== undefined) throw createUnsavedRefusal(step, sharing, context);
   await assertStoragesCanRollBack(step, context);
 }
 

@@ -22,7 +22,6 @@ import {
 } from '../../../gates/rollback/save-before-rollback.ts';
 import type { AssessedSave, RollbackSave } from '../../../model/plan/rollback-save.ts';
 import { isMachineStep, type MachineStep, type StepId } from '../../../model/plan/step.ts';
-import { savedStateLifetimeMs } from '../../../model/records/guest-copy.ts';
 import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
 import { guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
@@ -37,6 +36,8 @@ import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { finishGuestJob } from '../copies/own-snapshots.ts';
 import { planRollbackSave } from '../saved-state/plan-save.ts';
+import { checkSaveCoverage } from '../saved-state/save-coverage.ts';
+import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { readCopyProgress, startCopy, type CopyFailure, type CopyOrder } from '../copies/make-copy.ts';
 import { findGuest, readCurrentCluster } from '../storage/read-pools.ts';
 import { assertGuestOutsideHa } from './ha-steps.ts';
@@ -45,10 +46,9 @@ import { assertStoragesCanRollBack } from './rollback-readiness.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { findSaveBlocker } from './save-readiness.ts';
-import { findUnsavedData, hasStartedSinceSave, isSaveWaived, listStartTasks } from './unsaved-data.ts';
+import { findUnsavedData, isSaveWaived, listStartedSinceSave, rememberStartTasks } from './unsaved-data.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { prepareZfsSave, readZfsSaveOfStep, readZfsSaveProgress, startZfsSave } from '../saved-state/make-zfs-save.ts';
-import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { deleteOwnNewerSnapshots } from './newer-snapshots.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
@@ -82,13 +82,9 @@ async function planAutomaticSave(step: MachineStep, context: RunContext): Promis
   const cluster = await readCurrentCluster(context);
   const guest = findGuest(cluster, step.guest?.vmid);
   if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
-  const save = await planRollbackSave(
-    guest,
-    getPlannedSettings(step, context),
-    cluster,
-    context.runtime,
-    getRollbackSnapshotName(step, context),
-  );
+  const target = getRollbackSnapshotName(step, context) ?? '';
+  const planned = await planRollbackSave(guest, getPlannedSettings(step, context), cluster, context.runtime, target);
+  const save = await checkSaveCoverage(planned, guest, target, cluster, context.runtime);
   const blocker = save.kind === 'backup' ? findSaveBlocker(step, context) : undefined;
   return blocker === undefined ? save : { kind: 'none', why: blocker, remedy: 'wait until that has ended' };
 }
@@ -137,7 +133,7 @@ export const saveStateHandler = defineGuestJobStep(
     remember: async (step, context) => {
       if (getSave(step, context).kind === 'none') return {};
       const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
-      return { boot: await runQuery(hostShell, bootIdAndPid1StartTimeQuery), starts: await listStartTasks(guest.vmid, context) };
+      return { boot: await runQuery(hostShell, bootIdAndPid1StartTimeQuery), starts: await rememberStartTasks(guest.vmid, context) };
     },
     run: async (step, tool, context) => {
       const save = getSave(step, context);
@@ -170,7 +166,7 @@ async function prepareGuest(step: MachineStep, tool: GuestJobTargetAndState, con
   await assertGuestOutsideHa(step, context);
   assertRollbackAllowed(step, context);
   await assertStoragesCanRollBack(step, context);
-  const hasGuestRunSince = await hasStartedSinceSave(step.node, guest.vmid, context.state(), context);
+  const hasGuestRunSince = (await listStartedSinceSave(step.node, [guest], context.state(), context)).length > 0;
   assertGateOpen({ state: 'made', leftOut: [], hasGuestRunSince }, step, context);
   if (await isGuestStopped(hostShell, guest)) return true;
   // The rollback would cut the power of a guest that has not shut down, too.
@@ -200,8 +196,8 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
       throw createSaveFailure(step, describeSaveFailure(save.kind, progress.failure), context);
     }
     case 'made': {
-      const { run, lastAtMs } = context.state();
-      const retention = { reason: 'saved-state', untilMs: lastAtMs + savedStateLifetimeMs } as const;
+      const { run } = context.state();
+      const retention = { reason: 'saved-state' } as const;
       const place =
         save.kind === 'backup'
           ? { backup: { storage: save.storage, leftOut: save.leftOut, node: tool.hostShell.host.name } }

@@ -5,7 +5,6 @@
 import {
   deleteSnapshotArgv,
   isProxrollSnapshot,
-  getRunSnapshotName,
   guestSnapshotsQuery,
   lacksSnapshotSupport,
   isSnapshotKeptForTpm,
@@ -26,6 +25,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineUndoPlan } from '../../../engine/context/runtime.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { formatSnapshotRemovalCommands, readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
+import { getTurnSnapshotName } from '../machine/snapshot-name.ts';
 import { findCopyPileUp } from '../copies/retention-policy.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { identifySnapshots } from '../copies/own-snapshots.ts';
@@ -103,7 +103,7 @@ export async function planFailedSnapshotCleanUp(
     return undefined;
   const { hostShell } = getShellOnNodeHostingGuest(step, context);
   const names = await tryQuery(hostShell, guestSnapshotsQuery(guest));
-  if (names.known && !names.value.includes(getRunSnapshotName(context.state().run))) return undefined;
+  if (names.known && !names.value.includes(getTurnSnapshotName(step, context))) return undefined;
   const drop = createMachineStep(
     getStepStageName(step),
     node,
@@ -118,7 +118,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
   { ...stepTraits, deadlineKeys: ['rejoin'], awaited: 'the snapshot to be deleted' },
   {
     run: async (step, tool, context) => {
-      const name = getRunSnapshotName(context.state().run);
+      const name = getTurnSnapshotName(step, context);
       const staying = await findStayingSnapshot(step, context);
       if (staying !== undefined) await keepSnapshot(staying, step);
       else if ((await listProxrollSnapshots(tool)).includes(name))
@@ -128,7 +128,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       const staying = await findStayingSnapshot(step, context);
       if (staying !== undefined) return probeStayingSnapshot(staying);
       const { hostShell, guest, job } = tool;
-      const name = getRunSnapshotName(context.state().run);
+      const name = getTurnSnapshotName(step, context);
       const names = await listProxrollSnapshots(tool);
       if (!names.includes(name)) return { yes: true };
       const leftovers = await readSnapshotLeftovers(tool, name, getRollbackSnapshotName(step, context) === undefined ? 'create' : 'delete');
@@ -140,7 +140,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       const isIntact = leftovers.kind === 'none' && getRollbackSnapshotName(step, context) !== undefined;
       if (isIntact && job.kind === 'failed' && wasDeletionRefusedForNow(job.log))
         return { yes: true, detail: `${name} is left for the next run` };
-      if (isIntact && job.kind === 'failed' && isSnapshotKeptForTpm(job.log)) return keepSnapshotForTpm(step.node, tool, names, context);
+      if (isIntact && job.kind === 'failed' && isSnapshotKeptForTpm(job.log)) return keepSnapshotForTpm(step, tool, names, context);
       const locked = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? ' and keeps the guest locked' : '';
       // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({

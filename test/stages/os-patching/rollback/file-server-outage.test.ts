@@ -5,8 +5,16 @@ import { buildContainer, NightlySite, securityFix } from '../../../engine/record
 
 test('a guest that fails while its file server is down keeps its data and its snapshot, and is patched again after the outage', async () => {
   const files = { '/etc/fstab': '//10.98.0.112/films /mnt/films cifs x-systemd.automount 0 0\n' };
-  const guests = { 111: buildContainer('media', { pending: [securityFix], files }), 112: buildContainer('smbd') };
-  const site = await NightlySite.create(guests, 'guests: { patch: { 111: { name: media, snapshot: true } } }');
+  const guests = { 111: buildContainer('media', { pending: [securityFix], files }, { storage: 'thin' }), 112: buildContainer('smbd') };
+  const site = await NightlySite.create(
+    guests,
+    'guests: { patch: { 111: { name: media, snapshot: true } } }\nkeep_snapshot_days: 0',
+    undefined,
+    [],
+    {
+      storages: { thin: { type: 'lvmthin', content: 'images,rootdir' } },
+    },
+  );
   const { world } = site.program;
   const readStatus = async (): Promise<string> => (await site.program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
   site.breakAtNextUpgrade(111);

@@ -235,7 +235,7 @@ config: { guests: { patch: { all: { snapshot: true } } } }`);
   await harness.finishStep(buildStep('look'), undefined, { programs: ['postgres'] });
   await harness.finishStep(buildStep('snapshot'), snapshotName);
   const decision = decideGuestRollback(buildStep('prove'), harness.context, { isCausedByUpgrade: true });
-  assert.deepEqual(decision, { allowed: false, reason: 'data-server' });
+  assert.deepEqual(decision, { allowed: false, reason: 'left-to-owner' });
 });
 
 test('says that snapshot: keep is the reason for a kept snapshot', async () => {

@@ -16,6 +16,19 @@ async function createWithSnapshot(options?: GuestTurnOptions): Promise<GuestTurn
   return turn;
 }
 
+/** The guest is stopped, and the journal has its save. */
+async function createSaved(options?: GuestTurnOptions): Promise<GuestTurn> {
+  const turn = await createWithSnapshot({ guestYaml: 'status: stopped', ...options });
+  await recordSave(turn);
+  return turn;
+}
+
+async function recordSave({ harness }: GuestTurn): Promise<void> {
+  const { run, lastAtMs: atMs } = harness.context.state();
+  const copy = { run, atMs, name: `${snapshotName}-saved`, state: 'kept', retention: { reason: 'saved-state' } } as const;
+  await harness.record({ type: 'copy.checked', subject: 'vm 120 (shop)', copy });
+}
+
 function plan(turn: GuestTurn, failed: MachineStepName, code: PauseCode): ReturnType<typeof planGuestRollback> {
   return planGuestRollback(
     turn.buildStep(failed),
@@ -87,6 +100,8 @@ test('saves the log, shuts the guest down, rolls it back and starts it', async (
 
   await harness.startStep(turn.buildStep('roll-back'));
   assert.deepEqual(await turn.probe('roll-back'), { yes: false, evidence: 'the rollback has not started', again: true });
+  await assert.rejects(turn.run('roll-back'), /nothing has saved its present state/);
+  await recordSave(turn);
   await turn.run('roll-back');
   assert.equal(turn.unfinishedRollback, snapshotName);
   assert.deepEqual(await turn.probeLater('roll-back'), { yes: true, detail: snapshotName });
@@ -129,7 +144,7 @@ for (const name of ['shut-down', 'roll-back'] as const)
   });
 
 test('does not roll back again while the first attempt runs, or once it has succeeded', async () => {
-  const turn = await createWithSnapshot();
+  const turn = await createSaved();
   await turn.run('roll-back');
   await turn.run('roll-back');
   await turn.harness.advance(60_000);
@@ -138,7 +153,7 @@ test('does not roll back again while the first attempt runs, or once it has succ
 });
 
 test('does not take the job of the shutdown for a rollback', async () => {
-  const turn = await createWithSnapshot();
+  const turn = await createSaved({ guestYaml: '' });
   await turn.run('shut-down');
   await turn.run('roll-back');
   assert.equal(turn.unfinishedRollback, undefined);
@@ -148,7 +163,7 @@ test('does not take the job of the shutdown for a rollback', async () => {
 });
 
 test('repeats a rollback whose request was lost, but then does not trust the absence of a lock', async () => {
-  const turn = await createWithSnapshot({ attempts: 1 });
+  const turn = await createSaved({ attempts: 1 });
   turn.harness.faults.arm({ command: 'qm rollback', does: { kind: 'fails', as: 'no-answer', when: 'before' } });
   await assert.rejects(turn.run('roll-back'), { name: 'ShellError' });
   await turn.harness.resume();
@@ -158,11 +173,11 @@ test('repeats a rollback whose request was lost, but then does not trust the abs
 });
 
 test('does not roll back a guest that has been started since the step began', async () => {
-  const turn = await createWithSnapshot();
+  const turn = await createSaved();
   turn.harness.faults.arm({ command: 'qm rollback', does: { kind: 'fails', as: 'no-answer', when: 'before' } });
   await assert.rejects(turn.run('roll-back'));
   await turn.harness.advance(60_000);
-  await turn.harness.runByHand('pve2', 'qm', 'reboot', '120');
+  await turn.harness.runByHand('pve2', 'qm', 'start', '120');
   assert.deepEqual(
     [await turn.probeLater('roll-back'), turn.unfinishedRollback],
     [{ yes: true, detail: 'the guest has already been started again' }, undefined],
@@ -170,12 +185,12 @@ test('does not roll back a guest that has been started since the step began', as
 });
 
 test('reports a failed rollback even if the guest has been started since', async () => {
-  const turn = await createWithSnapshot({ attempts: 1 });
+  const turn = await createSaved({ attempts: 1 });
   turn.guest.lock = 'backup';
   await turn.run('roll-back');
   await turn.harness.advance(60_000);
   turn.guest.lock = undefined;
-  await turn.harness.runByHand('pve2', 'qm', 'reboot', '120');
+  await turn.harness.runByHand('pve2', 'qm', 'start', '120');
   await assert.rejects(turn.probeLater('roll-back'), { message: /could not be rolled back/ });
   assert.equal(turn.unfinishedRollback, undefined);
 });

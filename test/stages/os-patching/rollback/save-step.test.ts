@@ -106,7 +106,7 @@ async function addTask({ harness }: GuestTurn, type: string, vmid: number, outco
   await harness.advance(20_000);
 }
 
-test('takes a second snapshot, and records it as saved state for a week', async () => {
+test('takes a second snapshot, and records it as saved state', async () => {
   const save = await SaveStep.begin(inSnapshot);
   const { harness, guest } = save.turn;
   assert.deepEqual(await save.probe(), { yes: false, evidence: 'the snapshot does not exist yet', again: true });
@@ -114,9 +114,8 @@ test('takes a second snapshot, and records it as saved state for a week', async 
   await save.run();
   assert.deepEqual(await save.probe(60_000), { yes: true, detail: savedName });
   assert.deepEqual([guest.snapshots, harness.countCommands(/systemd-run.* snapshot 120/)], [[snapshotName, savedName], 1]);
-  const { name, state, backup, retention, atMs } = harness.listEvents('copy.checked')[0]?.copy ?? assert.fail();
+  const { name, state, backup, retention } = harness.listEvents('copy.checked')[0]?.copy ?? assert.fail();
   assert.deepEqual([name, state, backup, retention?.reason], [savedName, 'kept', undefined, 'saved-state']);
-  assert.equal(Math.round(((retention?.untilMs ?? 0) - atMs) / 3_600_000), 168);
 });
 
 test('makes a backup, and records where it is', async () => {
