@@ -68,8 +68,8 @@ for (const { title, text, run } of fixtures.filter(({ state }) => isRunOver(stat
 const damages: readonly [what: string, damage: (lines: string[]) => string[], says: RegExp][] = [
   [
     'written by a later release',
-    (lines) => [...lines, '{"v":6,"seq":0,"at":0,"before":"","event":{}}'],
-    /has version 6.*resume it with the release that wrote it/,
+    (lines) => [...lines, '{"v":7,"seq":0,"at":0,"before":"","event":{}}'],
+    /has version 7.*resume it with the release that wrote it/,
   ],
   [
     'with a line changed',

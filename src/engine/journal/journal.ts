@@ -133,7 +133,7 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     const index = entries.length;
     try {
       const stored = mask.maskDocument(parseLine(index, line, lastHash), line);
-      // Version 5 has only added to version 4, so neither needs an upgrade.
+      // Later versions have only added to version 4, so none of them needs an upgrade.
       const isCurrent = [4, 5, journalVersion].some((version) => line.startsWith(`{"v":${version},`));
       const entry = isCurrent ? stored : { ...stored, event: upgradeEvent(markOldAdviceFields(stored.event), state?.warnings ?? []) };
       state = reduce(entry);
