@@ -26,13 +26,19 @@ async function runStorageCommand(task: StorageTask, { node }: PoolVolume, argv: 
   return error;
 }
 
-function getPaths({ storage, volume }: PoolVolume, name: string) {
+/** Two storages can name one pool. */
+function getDataset({ storages }: SimCluster, { storage, volume }: PoolVolume): string {
+  return `${storages.find(storage)?.pool ?? storage}/${volume.name}`;
+}
+
+function getPaths({ world }: StorageTask, found: PoolVolume, name: string) {
+  const { volume } = found;
   const thinName = formatThinSnapshotName(volume.name, name);
   return {
     thinName,
     thin: `${volumeGroup}/${thinName}`,
     origin: `${volumeGroup}/${volume.name}`,
-    zfs: `${storage}/${volume.name}@${name}`,
+    zfs: `${getDataset(world, found)}@${name}`,
   };
 }
 
@@ -49,7 +55,7 @@ export async function snapshotVolumes(task: StorageTask, volumes: readonly PoolV
 }
 
 async function snapshotVolume(task: StorageTask, found: PoolVolume, name: string): StorageResult {
-  const { thinName, thin, origin, zfs } = getPaths(found, name);
+  const { thinName, thin, origin, zfs } = getPaths(task, found, name);
   if (found.type === 'zfspool') return runStorageCommand(task, found, ['zfs', 'snapshot', zfs], 'zfs');
   if (found.type === 'lvmthin')
     return runStorageCommand(task, found, ['lvcreate', '-n', thinName, '-pr', '-s', origin], `lvcreate snapshot '${thin}'`);
@@ -74,7 +80,7 @@ export async function deleteVolumeSnapshots(
 }
 
 async function deleteVolumeSnapshot(task: StorageTask, found: PoolVolume, name: string): StorageResult {
-  const { thin, zfs } = getPaths(found, name);
+  const { thin, zfs } = getPaths(task, found, name);
   if (found.type === 'zfspool') return runStorageCommand(task, found, ['zfs', 'destroy', zfs], 'zfs');
   if (found.type === 'lvmthin') return runStorageCommand(task, found, ['lvremove', '-f', thin], `lvremove snapshot '${thin}'`);
   changeOtherVolume(task, found, () => found.volume.deleteSnapshot(name));
@@ -88,11 +94,12 @@ function changeOtherVolume({ world, isByOperator = false }: StorageTask, found: 
 
 /** This is all that Proxmox VE checks before it stops and locks the guest. */
 export async function checkRollbackIsPossible({ world }: StorageTask, volumes: readonly PoolVolume[], name: string): StorageResult {
-  for (const { node, storage, volume, disk } of volumes.filter(({ type }) => type === 'zfspool')) {
-    const list = ['zfs', 'list', '-H', '-r', '-t', 'snapshot', '-o', 'name', '-s', 'creation', `${storage}/${volume.name}`] as const;
+  for (const found of volumes.filter(({ type }) => type === 'zfspool')) {
+    const { node, storage, disk } = found;
+    const list = ['zfs', 'list', '-H', '-r', '-t', 'snapshot', '-o', 'name', '-s', 'creation', getDataset(world, found)] as const;
     const { exitCode, stdout, stderr } = await world.execute(node, list);
     if (exitCode !== 0) return `zfs error: ${stderr.trim()}`;
-    const names = [...stdout.matchAll(/@(.+)/g)].map(([, found]) => found);
+    const names = [...stdout.matchAll(/@(.+)/g)].map(([, snapshot]) => snapshot);
     if (!names.includes(name)) return `can't rollback, snapshot '${name}' does not exist on '${storage}:${disk.volume}'`;
     if (names.at(-1) !== name) return `can't rollback, '${name}' is not most recent snapshot on '${storage}:${disk.volume}'`;
   }
@@ -101,7 +108,7 @@ export async function checkRollbackIsPossible({ world }: StorageTask, volumes: r
 
 /** Lists the steps of a volume's rollback. Between the two of LVM-thin, the volume does not exist. */
 export function listRollbackSteps(task: StorageTask, found: PoolVolume, name: string): readonly (() => StorageResult)[] {
-  const { thin, origin, zfs } = getPaths(found, name);
+  const { thin, origin, zfs } = getPaths(task, found, name);
   if (found.type === 'zfspool') return [() => runStorageCommand(task, found, ['zfs', 'rollback', zfs], 'zfs')];
   if (found.type !== 'lvmthin')
     return [async () => changeOtherVolume(task, found, () => found.volume.discardWrites(found.volume.findSnapshot(name)))];

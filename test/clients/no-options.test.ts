@@ -331,6 +331,7 @@ const wordless = new Set([
     'containerFeaturesQuery',
     'guestSnapshotsQuery',
     'guestSnapshotStateQuery',
+    'snapshotVolumesQuery',
     'snapshotTreeQuery',
     'restoredArchiveQuery',
     'snapshotSupportQuery',

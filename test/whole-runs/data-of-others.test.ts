@@ -5,7 +5,11 @@ import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
 import type { GuestSpec } from '../../sim/world/spec.ts';
 import { buildContainer, NightlySite, securityFix } from '../engine/records/nightly-site.ts';
 
-const storages = { thin: { type: 'lvmthin', content: 'images,rootdir' }, usb: { type: 'dir', content: 'backup' } } as const;
+const storages = {
+  thin: { type: 'lvmthin', content: 'images,rootdir' },
+  usb: { type: 'dir', content: 'backup' },
+  server: { type: 'pbs', content: 'backup' },
+} as const;
 const unwrap = (text: string): string => text.replaceAll(/(\s|\\n)+/g, ' ');
 
 async function createSite(guests: Record<number, GuestSpec>, patch: string) {
@@ -139,4 +143,14 @@ test('a rollback is refused while it would reset a detached volume, which no sav
     await call('rollback docs --yes', 3),
     /would also reset thin:vm-110-disk-1, which is no longer attached.*attach.*--no-save/i,
   );
+});
+
+test('a backup server saves no container that has a .pxarexclude file', async () => {
+  const inside = { pending: [securityFix], files: { '/srv/.pxarexclude': 'photos\n' } };
+  const config = { mp0: 'thin:vm-110-disk-1,mp=/data,backup=1,size=8G' };
+  const { site, program, world } = await createSite({ 110: buildContainer('docs', inside, { config }) }, 'all: { backup: server }');
+  site.breakAtNextUpgrade(110);
+  await site.passNights();
+  assert.equal(world.guest(110).rolledBackTo, undefined);
+  assert.match(program.log, /cannot be saved, because its backup would lack what \/srv\/.pxarexclude names/);
 });

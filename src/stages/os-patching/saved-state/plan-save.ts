@@ -11,6 +11,7 @@ import { listBackupOmissions } from '../../../model/plan/protection.ts';
 import { toMissingSave, type AssessedSave } from '../../../model/plan/rollback-save.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { queryBackups, queryExcludedPaths } from '../backup/plan-backup.ts';
+import { findBackupConsentObstacle } from '../copies/backup-consent.ts';
 import { listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
 import { assessSecondSnapshotOnStorages } from '../storage/storage-readiness.ts';
 import { measureSave } from './measure-save.ts';
@@ -68,6 +69,8 @@ async function planSaveByBackup(
 ): Promise<AssessedSave> {
   const save = predictSaveByBackup(guest, settings, cluster, obstacle);
   if (save.kind !== 'backup') return save;
+  const refusal = await findBackupConsentObstacle(guest, save.storage, cluster, { ports, config });
+  if (refusal !== undefined) return toMissingSave(refusal);
   const existing = await queryBackups(guest, save.storage, cluster, ports);
   if (!existing.known)
     return { kind: 'none', why: `storage ${save.storage} cannot be read: ${existing.why}`, remedy: `check storage ${save.storage}` };

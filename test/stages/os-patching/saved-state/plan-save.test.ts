@@ -18,6 +18,11 @@ function plan({ harness }: GuestTurn, settings = toUsb, decide = planRollbackSav
   return harness.drive(decide(getShop(cluster), settings, cluster, harness.runtime));
 }
 
+/** Only a backup can save a guest before a restore. */
+function planBeforeRestore(turn: GuestTurn, settings = toUsb): Promise<RollbackSave> {
+  return plan(turn, settings, (...facts) => planRollbackSave(facts[0], facts[1], facts[2], facts[3], 'usb:backup/vzdump-lxc-120.tar.zst'));
+}
+
 function getObstacle(save: RollbackSave): string {
   return save.kind === 'none' ? save.why : assert.fail(`it is saved in a ${save.kind}`);
 }
@@ -27,18 +32,19 @@ test('saves a guest on LVM-thin in a second snapshot, although it has a backup s
   assert.deepEqual([await plan(turn), await plan(turn, toUsb, predictRollbackSave)], [{ kind: 'snapshot' }, { kind: 'snapshot' }]);
 });
 
-test('saves a guest on ZFS only if it has a backup storage', async () => {
-  const turn = await createStoredGuest({ disk: 'zfs' });
+test('saves a guest on ZFS and LVM-thin only if it has a backup storage', async () => {
+  const turn = await createStoredGuest({ disk: 'zfs', guestYaml: "config: { mp0: 'thin:vm-120-disk-1,mp=/srv,backup=1,size=1G' }" });
   assert.deepEqual(await plan(turn, toUsb, predictRollbackSave), completeBackup);
   assert.deepEqual(await plan(turn, withoutBackup), {
     kind: 'none',
     why: 'storage zfs cannot roll back past a second snapshot and the guest has no backup setting',
+    remedy: 'name a storage in its setting backup',
   });
 });
 
 test('estimates a backup from the data on ZFS, at 200 MiB per second', async () => {
   const turn = await createStoredGuest({ kind: 'qemu', disk: 'zfs', guestYaml: 'disk: 32GiB, thick-data: 20GiB' });
-  assert.deepEqual(await plan(turn), { ...completeBackup, usuallyS: 103 });
+  assert.deepEqual(await planBeforeRestore(turn), { ...completeBackup, usuallyS: 103 });
 });
 
 test('falls back to a backup, with a rough estimate, if a thin pool has no room for a second snapshot', async () => {
@@ -70,6 +76,7 @@ test('takes no second snapshot on a storage that the node does not list', async 
   assert.deepEqual(await harness.drive(planRollbackSave(getShop(cluster), toUsb, cluster, harness.runtime)), {
     kind: 'none',
     why: 'pve2 has no storage usb for its backup',
+    remedy: 'name another storage in the setting backup',
   });
 });
 
@@ -86,7 +93,7 @@ const obstacles: readonly (readonly [string, StoredGuestOptions, RegExp])[] = [
 ];
 for (const [title, options, expected] of obstacles)
   test(`cannot save a guest whose backup storage ${title}`, async () => {
-    assert.match(getObstacle(await plan(await createStoredGuest({ disk: 'zfs', ...options }))), expected);
+    assert.match(getObstacle(await planBeforeRestore(await createStoredGuest({ disk: 'zfs', ...options }))), expected);
   });
 
 for (const [command, expected] of [
@@ -96,7 +103,7 @@ for (const [command, expected] of [
   test(`promises no backup if ${command} cannot be read`, async () => {
     const turn = await createStoredGuest({ disk: 'zfs' });
     failCommand(turn, command);
-    assert.match(getObstacle(await plan(turn)), expected);
+    assert.match(getObstacle(await planBeforeRestore(turn)), expected);
   });
 
 test('lists what the rollback resets and the backup lacks, which excludes bind mounts', async () => {
@@ -104,6 +111,6 @@ test('lists what the rollback resets and the backup lacks, which excludes bind m
     "mp0: '/tank/films,mp=/films', mp1: 'zfs:subvol-120-disk-1,mp=/srv,size=1G', lxc.mount.entry: '/tank/music srv/music none bind'";
   const turn = await createStoredGuest({ disk: 'zfs', guestYaml: `config: { ${mounts} }` });
   turn.harness.world.node('pve2').files.set('/etc/vzdump.conf', 'exclude-path: /var/lib/docker\n');
-  const save = await plan(turn);
+  const save = await planBeforeRestore(turn);
   assert.deepEqual(save.kind === 'backup' && save.leftOut, ['/var/lib/docker (vzdump.conf)', 'mp1 (no backup=1)']);
 });
