@@ -21,7 +21,7 @@ for (const release of readdirSync(folder).filter((version) => compareVersions(ve
     await program.calls(['resume']);
     assert.equal(await program.ends(), Exit.ok, program.log);
     assert.match(await outputOf('rollback notes --dry-run'), /goes back to snapshot proxroll-20260302-0300-a0a0.* back to 2\.7\.1-2 /);
-    assert.match(await outputOf('changes'), /kept until 2026-03-09 06:00 UTC.*pct delsnapshot 111 proxroll-20260302-0600-a0a0-saved/);
+    assert.match(await outputOf('changes'), /kept until you delete it.*pct delsnapshot 111 proxroll-20260302-0600-a0a0-saved/);
 
     messages.length = 0;
     await site.passNights();
@@ -41,5 +41,5 @@ for (const release of readdirSync(folder).filter((version) => compareVersions(ve
 
     for (let night = 0; night < 6; night++) site.skipNight();
     await site.passNights();
-    assert.deepEqual(describeGuests(), ['notes 2.7.1-2+deb13u1 0', 'wiki 2.7.1-2 0', 'shop 2.7.1-2 0', 'photos 2.7.1-2 0']);
+    assert.deepEqual(describeGuests(), ['notes 2.7.1-2+deb13u1 0', 'wiki 2.7.1-2 1', 'shop 2.7.1-2 1', 'photos 2.7.1-2 0']);
   });

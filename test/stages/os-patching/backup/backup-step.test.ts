@@ -33,11 +33,21 @@ test('starts one backup, waits for it, and reports its volume', async () => {
   assert.match(turn.harness.changingCommands.at(-1) ?? '', /^pve2: systemctl stop proxroll-guest-120-\S+-backup/);
 });
 
-test('accepts a recent backup of the user, and changes nothing', async () => {
+for (const [whose, run] of [
+  ['the user', undefined],
+  ['an earlier run', '20260228-0300-b1b1'],
+] as const)
+  test(`makes a backup although ${whose} has made a recent one`, async () => {
+    const turn = await BackupTurn.create();
+    turn.addBackup(hourMs, run);
+    await turn.run();
+    assert.deepEqual([await turn.probe(), countBackups(turn)], [{ yes: false, evidence: 'vzdump is still running on pve2' }, 1]);
+  });
+
+test('keeps the recent backup that its run has made before a pause, and changes nothing', async () => {
   const turn = await BackupTurn.create();
-  turn.addBackup(48 * hourMs, currentRun);
-  turn.addBackup(30 * hourMs, currentRun);
-  const volume = turn.addBackup(hourMs);
+  const volume = turn.addBackup(2 * hourMs, currentRun);
+  turn.addBackup(hourMs);
   await turn.run();
   assert.deepEqual([await turn.probe(), turn.harness.changingCommands], [{ yes: true, detail: volume }, []]);
 });
@@ -224,30 +234,6 @@ test('skips the guest if its storage allows no further protected backup', async 
   assert.match(await readPause(turn.run()), /^skip: .*no further protected backup/);
   assert.equal(countBackups(turn), 0);
 });
-
-const excluding = { id: 'nightly', vmid: '120', 'exclude-path': ['/srv'], 'next-run': 2_000_000_000 };
-const harmless = [
-  { ...excluding, vmid: '121' },
-  { ...excluding, storage: 'usb' },
-  { ...excluding, 'exclude-path': [] },
-];
-for (const [what, kind, jobs, isAccepted] of [
-  ['a container whose files a job leaves out', 'lxc', [...harmless, excluding], false],
-  ['a container whose jobs cannot be read', 'lxc', 'garbage', false],
-  ['a container that its job saves completely', 'lxc', harmless, true],
-  ['a VM, to which excluded paths do not apply', 'qemu', [excluding], true],
-] as const)
-  test(`${isAccepted ? "accepts the user's" : 'accepts only its own'} backup of ${what}`, async () => {
-    const turn = await BackupTurn.create({ kind });
-    const [own, users] = [turn.addBackup(2 * hourMs, currentRun, { kind }), turn.addBackup(hourMs, undefined, { kind })];
-    turn.harness.faults.arm({ command: '/cluster/backup', does: { kind: 'exits', exitCode: 0, stdout: JSON.stringify(jobs), stderr: '' } });
-    await turn.begin();
-    const context = turn.withCluster(() => ({ mayHaveBackupJobs: true }));
-    assert.deepEqual(await turn.harness.drive(backUpGuestHandler.probe(turn.step, turn.memo, context)), {
-      yes: true,
-      detail: isAccepted ? users : own,
-    });
-  });
 
 test('fails if its new backup is corrupt', async () => {
   const turn = await BackupTurn.create();

@@ -6,7 +6,7 @@ import { buildContainer, NightlySite } from '../../../engine/records/nightly-sit
 const vzdumpConf = '#exclude-path: PATHLIST\nexclude-path: /var/lib/docker "/srv/my films"\n exclude-path:*.iso\n';
 
 test('the plan and the restore advice name what vzdump.conf excludes, and an approval stays valid', async () => {
-  const site = await FailingSite.create([{ pending: [app] }], 'backup: usb', ['app=4']);
+  const site = await FailingSite.create([{ pending: [app] }], 'snapshot: false, backup: usb', ['app=4']);
   const readDigest = async (): Promise<string> => /"digest": ?"(\w+)"/.exec(await site.print('plan', '--json'))?.[1] ?? assert.fail();
   const digest = await readDigest();
   site.program.world.node('pve1').files.set('/etc/vzdump.conf', vzdumpConf);

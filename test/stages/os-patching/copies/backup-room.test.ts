@@ -58,14 +58,18 @@ test('keeps the way back of broken guests, and names those backups to the guest 
 });
 
 test('makes room for the save before a rollback', async () => {
-  const { world, patch } = await createSite([110, 111, 112], [112]);
-  await patch(110);
+  const { site, world, patch, print } = await createSite([111, 112]);
   await patch(111);
-  assert.equal(await patch(112, { breaks: true }), false);
+  await patch(112);
+  await print('rollback', '112', '--yes');
+  await site.program.ends();
   assert.deepEqual(
     world.backups.all.map(({ vmid, notes = '' }) => `${vmid} ${notes.split(' of ')[0]}`),
-    ['111 before the updates', '112 before the rollback'],
+    ['112 before the updates', '112 before the rollback'],
   );
+  world.storages.write('local', world.node('pve1'), 10 * GiB);
+  assert.equal(await patch(111, { name: 'libother' }), false);
+  assert.match(await print('status', '--verbose'), /The saves of rollbacks take 8 GiB there\. To delete them: proxroll saves 112 --delete/);
 });
 
 test('rehearses the turn for which room will be made', async () => {

@@ -106,12 +106,12 @@ test("deletes a stopped guest's snapshot, unless it is the only copy of a disk",
   assert.deepEqual(await checkAfter(site, 1), []);
 });
 
-test('what a rollback has saved stays for a week, even on a pool that runs short', async () => {
+test('what a rollback has saved outlasts a week, even on a pool that runs short', async () => {
   const site = await createSite();
   site.nights.breakAtNextUpgrade(110);
   await site.nights.passNights();
   site.fillTo(92);
-  assert.deepEqual([await checkAfter(site, 167), await checkAfter(site, 2)], [[2], []]);
+  assert.deepEqual([await checkAfter(site, 167), await checkAfter(site, 2)], [[2], [2]]);
 });
 
 test('a person rolls back to a kept snapshot, and the backup of what that discards goes after a week', async () => {
