@@ -1,7 +1,7 @@
 /** `proxroll rollback`, and what the automatic rollback of a guest relies on. */
 import type { AreaGroup } from './group.ts';
 
-const restoreTests = ['test/cli/commands/rollback-guest-restore.test.ts'];
+const restoreTests = ['test/cli/commands/rollback-guest-restore.test.ts', 'test/cli/commands/unfinished-restore.test.ts'];
 
 export const rollbackGroup: AreaGroup = {
   name: 'rollback',
@@ -20,13 +20,16 @@ export const rollbackGroup: AreaGroup = {
     'src/stages/os-patching/rollback/rollback-facts.ts',
     'src/stages/os-patching/rollback/ha-steps.ts',
     'src/stages/os-patching/rollback/restore-step.ts',
+    'src/stages/os-patching/rollback/earlier-restore.ts',
     'src/stages/os-patching/restore/',
     'src/stages/os-patching/rollback/rollback-readiness.ts',
     'src/stages/os-patching/copies/copy-tracker.ts',
   ],
   extraTests: {
     'stages/os-patching/rollback/restore-step': restoreTests,
+    'stages/os-patching/rollback/earlier-restore': restoreTests,
     'stages/os-patching/restore/assess-restore': restoreTests,
+    'stages/os-patching/restore/end-restore': restoreTests,
     'stages/os-patching/restore/restore-files': restoreTests,
     'stages/os-patching/restore/restore-storages': restoreTests,
     'stages/os-patching/rollback/rollback-readiness': ['test/stages/os-patching/rollback/file-server-outage.test.ts'],

@@ -231,6 +231,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   clusterFileQuery: [restore.clusterFileQuery],
   deleteVolumeCommand: [restore.deleteVolumeCommand],
   storageFreeBytesQuery: [restore.storageFreeBytesQuery],
+  volumeLocationQuery: [restore.volumeLocationQuery],
   guestVolumesQuery: [(word) => restore.guestVolumesQuery({ ...guest, node: 'pve1' }, word)],
   moveClusterFile: [(word) => restore.moveClusterFile(at, word, '/a'), (word) => restore.moveClusterFile(at, '/a', word)],
   removeClusterFiles: [(word) => restore.removeClusterFiles(at, word)],

@@ -249,7 +249,7 @@ function prepareGoingBack(process: SimProcess, guest: SimGuest, { restoreSystem 
 /** Runs `restoreScript` of the product. `test/stages/os-patching/clients/restore-script.test.ts` runs the real one. */
 export async function simulateRestoreScript(process: SimProcess): Promise<number> {
   const { world, node } = process;
-  const [, , , , configPath = '', copyPath = '', , diskless = '', program = 'true', ...args] = process.argv;
+  const [, , , , configPath = '', copyPath = '', , diskless = '', roots = '', program = 'true', ...args] = process.argv;
   const [config = '', copy = ''] = [configPath, copyPath].map((path) => path.slice('/etc/pve/'.length));
   const syncLeftMs = (world.guests.find(Number(/(\d+)\.conf$/.exec(config)?.[1]))?.replicatesUntilMs ?? 0) - world.timers.now();
   if (syncLeftMs > 0 && (!(await process.wait(Math.min(syncLeftMs, 300_000))) || syncLeftMs > 300_000))
@@ -259,9 +259,21 @@ export async function simulateRestoreScript(process: SimProcess): Promise<number
     return process.fail(1, "error: the guest's configuration has just been changed");
   const errno = world.pmxcfs.write(node, config, `${diskless}\n`);
   if (errno !== 'ok') return process.fail(1, `restore: cannot create ${configPath}: ${errno}`);
-  if ((await simulateRestore(Object.assign(process, { argv: [program, ...args] as const }))) === 0) return 0;
+  if ((await simulateRestore(Object.assign(process, { argv: [program, ...args] as const }))) === 0)
+    return roots === '' ? 0 : simulateVolumeRootsScript(process);
   if (node.alive && world.pmxcfs.read(node, config) === undefined) world.pmxcfs.write(node, config, 'lock: create\n');
   return 1;
+}
+
+/** `test/stages/os-patching/clients/volume-roots.test.ts` runs the real script. */
+function simulateVolumeRootsScript(process: SimProcess): number {
+  const [, , vmid, volid = ''] = process.argv;
+  const [guest, backup] = [process.world.guest(Number(vmid)), findBackup(process, volid)];
+  if (backup === undefined) return process.fail(1, `volume '${volid}' does not exist`);
+  if (guest.restoreFaults[0] === 'refuses-owners' && guest.restoreFaults.shift() !== undefined)
+    return process.fail(1, 'error: the owners and permissions of its mount points could not be set: tar: .: Cannot change ownership');
+  restoreVolumeRoots(guest, backup, guest.disks);
+  return 0;
 }
 
 /** Simulates `umount --recursive /var/lib/lxc/VMID/rootfs`. */

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { formatTemporaryChanges, buildTemporaryChangesJson } from '../../report/status/temporary-changes.ts';
+import { formatTemporaryChanges, buildTemporaryChangesJson, listEarlierRollbacks } from '../../report/status/temporary-changes.ts';
 import type { CliSession } from '../session.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 import { reportOrphanedDrain } from '../orphaned-drain.ts';
@@ -21,11 +21,14 @@ export function addTemporaryChangesCliCommand(program: Command, session: CliSess
       const actions = await session.connectForRecords();
       const lostDrain = await reportOrphanedDrain(session, actions);
       const state = await findCurrentOrLatestRun(actions);
-      if (json) return session.printJson(temporaryChanges, state === undefined ? [] : buildTemporaryChangesJson(state));
+      const records = await actions.readMachineRecords();
+      const rollbacks = listEarlierRollbacks(records, state);
+      if (json)
+        return session.printJson(temporaryChanges, [...(state === undefined ? [] : buildTemporaryChangesJson(state)), ...rollbacks]);
       const { width } = session.textOptions();
       const lines = [
         ...(state?.temporaryChanges.some(isChangeInPlace) === true ? formatTemporaryChanges(state, width) : []),
-        ...formatEarlierChanges(await actions.readMachineRecords(), state, width),
+        ...formatEarlierChanges(records, state, width),
       ];
       if (lines.length > 0) session.print(lines.join('\n').trimStart());
       else if (lostDrain === undefined) session.print('No temporary changes are in place.');
@@ -35,15 +38,16 @@ export function addTemporaryChangesCliCommand(program: Command, session: CliSess
 
 function formatEarlierChanges(records: readonly MachineRecord[], latest: RunState | undefined, width: number): readonly string[] {
   const listed = latest === undefined ? [] : listGuestsLeftWithoutAutostart(latest);
+  const autostarts = records.flatMap(({ title, guest, isGone, autostartOff }) =>
+    autostartOff === undefined || isGone === true || listed.some(({ vmid }) => vmid === guest?.vmid)
+      ? []
+      : { what: `${title}: ${autostartOff.cause}`, byHand: formatAdviceLine(autostartOff.advice) },
+  );
   return formatTitledBlock(
     'left by earlier runs',
-    records.flatMap(({ title, guest, isGone, autostartOff }) =>
-      autostartOff === undefined || isGone === true || listed.some(({ vmid }) => vmid === guest?.vmid)
-        ? []
-        : [
-            ...wrapWithIndent('  ', `${title}: ${autostartOff.cause}`, width),
-            ...wrapWithIndent('    by hand: ', formatAdviceLine(autostartOff.advice), width),
-          ],
-    ),
+    [...listEarlierRollbacks(records, latest), ...autostarts].flatMap(({ what, byHand }) => [
+      ...wrapWithIndent('  ', what, width),
+      ...wrapWithIndent('    by hand: ', byHand, width),
+    ]),
   );
 }

@@ -31,12 +31,8 @@ export function parseGuestRollbackRequest(
   return { guest, ...omitUndefined({ snapshot }), ...(save === false ? { skipsSave: true } : {}) };
 }
 
-export async function rollBackGuest(
-  session: CliSession,
-  actions: CliActions,
-  guest: string,
-  { accept, reason, dryRun, yes, json, ...selection }: GuestRollbackOptions,
-): Promise<void> {
+export async function rollBackGuest(session: CliSession, actions: CliActions, guest: string, options: GuestRollbackOptions): Promise<void> {
+  const { accept, reason, dryRun, yes, json, ...selection } = options;
   const planned = await prepareGuestRollback(session, actions, parseGuestRollbackRequest(guest, selection), json === true);
   if ((await presentSingleNodePlan(session, actions, planned, { accept, dryRun, json })) === 'ended') return;
   const { rollback, plan } = planned;
@@ -45,7 +41,9 @@ export async function rollBackGuest(
   if (!yes && saves.some(({ kind }) => kind === 'backup'))
     session.printNotice('If you need nothing from its present state, --no-save spares the time of that backup.');
   const loss = `${isFinal ? 'permanently lose' : 'set aside its'} changes since ${formatZonedDateTime(rollback.snapshotAtMs)}`;
-  if (!yes && !(await session.confirm(`Roll back ${rollback.title}, and ${loss}?`))) {
+  const question =
+    rollback.resumes === undefined ? `Roll back ${rollback.title}, and ${loss}?` : `Finish the restore of ${rollback.title}?`;
+  if (!yes && !(await session.confirm(question))) {
     session.printNotice('Nothing was started.');
     return;
   }
@@ -54,6 +52,13 @@ export async function rollBackGuest(
   const digest = computePlanDigest(plan);
   await startGuestRollback(session, actions, { vmid: rollback.guest.vmid, snapshot, skipsSave, digest, reason }, json === true);
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
+  if (rollback.resumes === undefined || session.exit === Exit.ok || json) return;
+  // The guest has ended with its present disks, so the rollback that the person wants is still to be done.
+  const request = { ...selection, snapshot: selection.snapshot ?? snapshot };
+  const next = await actions.planGuestRollback(parseGuestRollbackRequest(guest, request));
+  if ('check' in next || next.rollback.resumes !== undefined) return;
+  session.exit = Exit.ok;
+  await rollBackGuest(session, actions, guest, { ...options, ...request });
 }
 
 /** @throws CommandRefusedError if a run is in the way, or the guest cannot be rolled back. */

@@ -21,6 +21,8 @@ import { addAutostartLeftOff, listGuestsLeftWithoutAutostart } from './autostart
 import { addWorkOfMissedStart } from './missed-start.ts';
 import { addPostponedWork } from './postponed-work.ts';
 import { addTakenBackWork, forgetUndoneRuns } from './requested-rollback.ts';
+import { updateUnfinishedRollback } from './unfinished-rollback.ts';
+import { isMadeUpName } from '../../model/records/guest-fingerprint.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
@@ -33,6 +35,7 @@ const runUpdates: readonly RunUpdate[] = [
   addUnusedUpdates,
   updateUnrelatedDamage,
   forgetUndoneRuns,
+  updateUnfinishedRollback,
   addTakenBackWork,
   updateFaults,
   addWorkOfMissedStart,
@@ -71,7 +74,9 @@ export function listProblemsOfRun(state: RunState): readonly MachineProblem[] {
 export function applyRunToRecord(record: MachineRecord, state: RunState): MachineRecord {
   const isIncluded = record.includedTurns?.[state.run] !== undefined && !isUnhealthyAtEnd(record.title, state);
   return (
-    isIncluded ? [addCopiesOfRun, updateHarmfulUpdate, updateIgnoredShutdown, addAutostartLeftOff, addWorkOfMissedStart] : runUpdates
+    isIncluded
+      ? [addCopiesOfRun, updateHarmfulUpdate, updateIgnoredShutdown, addAutostartLeftOff, updateUnfinishedRollback, addWorkOfMissedStart]
+      : runUpdates
   ).reduce((updated, update) => update(updated, state), record);
 }
 
@@ -111,7 +116,10 @@ export function addMachines(
 ): readonly MachineRecord[] {
   const guests = titles.flatMap((title) => {
     const guest = parseGuestTitle(title);
-    return guest === undefined ? [] : { ...guest, ...omitUndefined({ uid: uids?.get(title) }) };
+    if (guest === undefined) return [];
+    // A made-up name says nothing about which guest has this VMID.
+    const isNameless = isMadeUpName(guest) && records.some((record) => record.guest?.vmid === guest.vmid && record.isGone !== true);
+    return isNameless ? [] : { ...guest, ...omitUndefined({ uid: uids?.get(title) }) };
   });
   const known = new Set(records.map(({ title }) => title));
   const others = titles.filter((title) => !known.has(title) && parseGuestTitle(title) === undefined);

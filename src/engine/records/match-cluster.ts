@@ -60,7 +60,14 @@ export function forgetDeletedSnapshots(record: MachineRecord, { guests, takenAtM
 }
 
 export function retireRecord(record: MachineRecord): readonly MachineRecord[] {
-  const retired: MachineRecord = { ...record, isGone: true, unverified: [], unfinished: [], recheck: undefined };
+  const retired: MachineRecord = {
+    ...record,
+    isGone: true,
+    unverified: [],
+    unfinished: [],
+    recheck: undefined,
+    ...(record.unfinishedRollback && { unfinishedRollback: undefined }),
+  };
   return outlivesMachine(retired) ? [retired] : [];
 }
 

@@ -16,6 +16,7 @@ export async function pruneRuns(ports: Pick<Ports, 'store' | 'clock'>, cluster: 
   const needed = (await readMachineRecords(ports.store)).flatMap((record) =>
     [
       ...listUnpassedTurns(record),
+      ...(record.unfinishedRollback === undefined ? [] : [record.unfinishedRollback]),
       ...(record.recheck?.holdsCopy === true ? [record.recheck] : []),
       ...(record.versionsAwaitingRestart ?? []).slice(0, 1),
       ...(record.copies ?? []).filter(isOwnCopy),

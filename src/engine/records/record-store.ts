@@ -13,7 +13,7 @@ import { readRun } from '../stored-runs/stored-runs.ts';
 import { readJsonFile } from '../state-files/json-file.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { withStoreLock } from '../locks/store-lock.ts';
-import { addMachines, applyRunToRecords, applyDamagedRun } from './apply-run.ts';
+import { addMachines, applyRunToRecord, applyRunToRecords, applyDamagedRun } from './apply-run.ts';
 import { matchRecordsToCluster } from './match-cluster.ts';
 import { readReceiverProblems } from './receiver-file.ts';
 import { listOpenProblems, type MachineProblem } from '../../model/records/open-problems.ts';
@@ -24,6 +24,8 @@ import { namedGuestSchema } from '../../model/records/named-guests.ts';
 import { distrustOldAdvice } from '../../compat/record-advice.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
 import { distrustOldCopies } from '../../compat/copy-advice.ts';
+import { findRunOfPossibleRollback, reviveRecord } from '../../compat/unfinished-rollbacks.ts';
+import { findRollbackLeftByRun } from './unfinished-rollback.ts';
 import { applyDismissals, listShownProblems, type SiteProblems } from '../../model/inventory/dismissals.ts';
 import { readDismissals } from '../inventory/dismissal-file.ts';
 import { readExposureVerdicts } from '../inventory/exposure-file.ts';
@@ -35,6 +37,8 @@ const fileSchema = z.object({
   version: z.literal(2).optional(),
   /** Releases up to 0.8.0 found the commands of their advice by parsing it. */
   hasMarkedAdvice: z.literal(true).optional(),
+  /** Releases up to 0.10.0 kept an unfinished rollback only in its journal. */
+  hasUnfinishedRollbacks: z.literal(true).optional(),
   lastRunCounter: z.number().optional(),
   namedGuests: z.array(namedGuestSchema).readonly().optional(),
   machines: z.array(z.union([oldRecordSchema, machineRecordSchema.strict()]).transform(distrustOldAdvice)).readonly(),
@@ -113,7 +117,9 @@ export async function updateMachineRecords(
     const { lastRunCounter, machines } = await addEndedRuns(store, stored);
     const updated = update(cluster === undefined ? machines : matchRecordsToCluster(machines, cluster));
     const namedGuests = cluster?.guests.known === true ? (cluster.namedGuests ?? []) : stored?.namedGuests;
-    const text = JSON.stringify(addCommandRanges({ version: 2, hasMarkedAdvice: true, lastRunCounter, namedGuests, machines: updated }));
+    const text = JSON.stringify(
+      addCommandRanges({ version: 2, hasMarkedAdvice: true, hasUnfinishedRollbacks: true, lastRunCounter, namedGuests, machines: updated }),
+    );
     // Until a run has ended, the file holds nothing that the next process could not read again.
     if (text !== JSON.stringify(addCommandRanges(stored ?? {})))
       await store.write(machineRecordsPath, `${text}\n`, lastRunCounter === undefined ? 'passing' : undefined);
@@ -130,9 +136,24 @@ async function addOldPatchDates(store: StateStore, file: RecordFile): Promise<Re
   return { ...file, machines: records.map((record) => ({ patchDates: dates.get(record.title), ...record })) };
 }
 
+async function addOldUnfinishedRollbacks(store: StateStore, stored: readonly MachineRecord[]): Promise<readonly MachineRecord[]> {
+  let records = stored;
+  for (const record of stored) {
+    const run = findRunOfPossibleRollback(record, stored);
+    const read = run === undefined ? undefined : await readRun(store, run);
+    const unfinishedRollback = read?.readable === true ? findRollbackLeftByRun(read.state, record.guest?.vmid) : undefined;
+    if (read?.readable !== true || unfinishedRollback === undefined) continue;
+    const { isGone, ...present } = record;
+    const updated = isGone === true ? applyRunToRecord(present, read.state) : { ...record, unfinishedRollback };
+    records = reviveRecord(record, updated, records);
+  }
+  return records;
+}
+
 async function addEndedRuns(store: StateStore, stored: RecordFile | undefined, includesRunning = false): Promise<RecordFile> {
   let file = stored?.version === undefined ? await addOldPatchDates(store, stored ?? { machines: [] }) : stored;
   if (stored?.hasMarkedAdvice !== true) file = { ...file, machines: file.machines.map(distrustOldCopies) };
+  if (stored?.hasUnfinishedRollbacks !== true) file = { ...file, machines: await addOldUnfinishedRollbacks(store, file.machines) };
   let hasGap = false;
   for (const { run, counter } of await listRunFolders(store)) {
     if (counter <= (stored?.lastRunCounter ?? -1)) continue;

@@ -2,8 +2,10 @@
  * Decides whether a backup can replace a guest under its own VMID. The restore makes new volumes beside the present ones, and then deletes
  * those that it has replaced. So it needs room for both, and nothing but the guest's own state may depend on a replaced volume.
  */
-import { getGuestCliTool, type GuestIdentity, type GuestVolume } from '../../model/guests/guest.ts';
-import type { ReplacedVolume, RestoreConfig, RestoredGuest } from '../../model/guests/guest-restore.ts';
+import { formatSaveDeletion } from '../../model/copies/saves.ts';
+import { getGuestCliTool, type GuestVolume } from '../../model/guests/guest.ts';
+import { getVolumeFileName, type ReplacedVolume, type RestoreConfig, type RestoredGuest } from '../../model/guests/guest-restore.ts';
+import { describeVolumeSharers, type VolumeSharer } from '../../model/guests/shared-volumes.ts';
 import { formatZfsSnapshot, type ZfsSnapshot } from '../../model/guests/zfs-snapshot.ts';
 import { formatBytes, formatShortList } from '../../model/text/format.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
@@ -17,8 +19,13 @@ export interface RestoreFacts {
   readonly archivedKeys: readonly string[];
   /** What vzdump leaves out of a container's volumes. */
   readonly excludedPaths: string | undefined;
-  /** The volumes and host paths that each other guest uses. */
-  readonly otherGuests: readonly (Pick<GuestIdentity, 'title'> & { readonly uses: readonly string[] })[];
+  /** The volumes that its configuration also names under another storage with the same pool or folder. */
+  readonly aliasedVolumes: readonly string[];
+  /** The snapshots that are saves, or on which a save depends. */
+  readonly snapshotsOfSaves: readonly string[];
+  /** The snapshots that proxroll has taken before updates. */
+  readonly ownSnapshots: readonly string[];
+  readonly sharers: readonly VolumeSharer[];
 }
 
 export interface RestoreRefusal {
@@ -31,21 +38,18 @@ export interface RestoreScope {
   readonly replaced: readonly ReplacedVolume[];
   /** The volumes and bind mounts that stay attached with their present data. */
   readonly untouched: readonly GuestVolume[];
-}
-
-/** The volume ID of a linked clone has its base before a slash. */
-function getName(volume: string): string {
-  return volume.split(/[:/]/).at(-1) ?? '';
+  /** proxroll's own snapshots, which it deletes once the present state is saved. */
+  readonly deletedSnapshots: readonly string[];
 }
 
 /** On a folder storage, the folder names the owner. Source: `parse_volname` of the plugins in pve-storage. */
 function isOwnVolume({ storage, volume }: GuestVolume, vmid: number): boolean {
-  const owner = /[:/](\d+)\/[^/]+$/.exec(volume) ?? /^(?:vm|subvol)-(\d+)-/.exec(getName(volume));
+  const owner = /[:/](\d+)\/[^/]+$/.exec(volume) ?? /^(?:vm|subvol)-(\d+)-/.exec(getVolumeFileName(volume));
   return storage !== undefined && owner?.[1] === `${vmid}`;
 }
 
 function usesVolume(text: string, volume: string): boolean {
-  return text.split(/[\s,:=/]/).includes(getName(volume));
+  return text.split(/[\s,:=/]/).includes(getVolumeFileName(volume));
 }
 
 export function decideRestore(facts: RestoreFacts): RestoreScope | RestoreRefusal {
@@ -61,40 +65,57 @@ export function decideRestore(facts: RestoreFacts): RestoreScope | RestoreRefusa
     replaced.push(result);
   }
   const untouched = present.volumes.filter(({ key, use }) => !archivedKeys.includes(key) && use !== 'iso' && use !== 'cloud-init');
-  return findRemovableObstacle(facts) ?? { replaced, untouched };
+  return findRemovableObstacle(facts) ?? { replaced, untouched, deletedSnapshots: facts.ownSnapshots };
 }
 
 export function createExcludedPathsRefusal(excludedPaths: string): RestoreRefusal {
   return { why: `vzdump.conf leaves ${excludedPaths} out of its backups, and those files would be lost` };
 }
 
-function findReplacedVolume(key: string, { guest, present, archived, otherGuests }: RestoreFacts): ReplacedVolume | RestoreRefusal {
+function findReplacedVolume(
+  key: string,
+  { guest, present, archived, aliasedVolumes, sharers }: RestoreFacts,
+): ReplacedVolume | RestoreRefusal {
   const [then, now] = [archived, present].map(({ volumes }) => volumes.find((one) => one.key === key));
   if (then === undefined || now?.volume !== then.volume) return { why: `its ${key} has been detached, moved or replaced since the backup` };
   const { storage, volume } = now;
   if (storage === undefined || !isOwnVolume(now, guest.vmid))
     return { why: `the backup holds its ${key}, but ${volume} is not its own volume` };
   if (guest.kind === 'lxc' && then.bytes === undefined) return { why: `the backup does not have the size of its ${key}` };
-  const user = otherGuests.find(({ uses }) => uses.some((text) => usesVolume(text, volume)));
-  if (user !== undefined) return { why: `${user.title} also uses its volume ${volume}` };
+  const users = sharers.filter((one) => one.volume === volume);
+  if (users.length > 0) return { why: describeVolumeSharers(users) };
   const others = present.volumes.filter((one) => one !== now && (one.storage ?? storage) === storage).map((one) => one.volume);
-  if ([...others, ...archived.otherSettings].some((text) => usesVolume(text, volume)))
+  if (aliasedVolumes.includes(volume) || [...others, ...archived.otherSettings].some((text) => usesVolume(text, volume)))
     return { why: `another of its settings names ${volume}, and the restored volume gets a new name` };
   return { key, storage, volume };
 }
 
-function findRemovableObstacle({ guest: { kind, vmid, node }, present }: RestoreFacts): RestoreRefusal | undefined {
+function findRemovableObstacle({
+  guest: { kind, vmid, node },
+  present,
+  snapshotsOfSaves,
+  ownSnapshots,
+  sharers,
+}: RestoreFacts): RestoreRefusal | undefined {
   const tool = getGuestCliTool(kind);
   if (present.isProtected)
     return {
       why: 'it is protected against the removal of its disks',
       remedy: rich`on ${node}: ${cmd`${tool} set ${vmid} --protection 0`}`,
     };
+  const unreadable = sharers.filter(({ volume }) => volume === undefined);
+  if (unreadable.length > 0) return { why: describeVolumeSharers(unreadable), remedy: 'repair that configuration' };
   if (present.hasPendingVolumes) return { why: 'it has a pending change of its disks', remedy: 'revert that change in Proxmox VE' };
-  if (present.snapshots.length === 0) return undefined;
-  const deletions = present.snapshots.map((name) => cmd`${tool} delsnapshot ${vmid} ${posixQuote(name)}`);
+  if (snapshotsOfSaves.length > 0)
+    return {
+      why: `the restore would destroy what an earlier rollback has saved, together with its snapshots: ${formatShortList(snapshotsOfSaves)}`,
+      remedy: rich`once you need nothing from its saves, delete them: ${formatSaveDeletion(vmid)}`,
+    };
+  const lost = present.snapshots.filter((name) => !ownSnapshots.includes(name));
+  if (lost.length === 0) return undefined;
+  const deletions = lost.map((name) => cmd`${tool} delsnapshot ${vmid} ${posixQuote(name)}`);
   return {
-    why: `the restore would destroy its snapshots: ${formatShortList(present.snapshots)}`,
+    why: `the restore would destroy its snapshots: ${formatShortList(lost)}`,
     remedy: rich`if you can do without them, delete them on ${node}: ${joinText(deletions, '; ')}`,
   };
 }
@@ -114,10 +135,12 @@ export function findRestoreStorageObstacle(
   node: string,
   storages: readonly RestoreStorage[],
   reserveBytes: number,
+  deletedSnapshots: readonly string[] = [],
 ): RestoreRefusal | undefined {
   const lost = storages
     .flatMap(({ zfsSnapshots }) => zfsSnapshots)
-    .filter(({ name, isBookmark }) => isBookmark !== true && !name.startsWith('__replicate_'));
+    .filter(({ name, isBookmark }) => isBookmark !== true && !name.startsWith('__replicate_'))
+    .filter(({ name, isHeld, clones = [] }) => !deletedSnapshots.includes(name) || isHeld === true || clones.length > 0);
   if (lost.length > 0)
     return {
       why: `the restore would destroy the ZFS snapshots of its volumes: ${formatShortList(lost.map(formatZfsSnapshot))}`,

@@ -6,7 +6,7 @@
  */
 import { listUnfinishedRuns, readRun } from '../../engine/stored-runs/stored-runs.ts';
 import { listTurnSteps } from '../../engine/turns/turn-progress.ts';
-import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
+import { updateMachineRecords } from '../../engine/records/record-store.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -37,6 +37,7 @@ import { reviewIgnoredShutdown } from '../../model/records/ignored-shutdown.ts';
 import { findNodeInMaintenance } from '../drained-node.ts';
 import { markUncheckedRepositories } from './unchecked-repositories.ts';
 import { findMissingBackups, markMissingBackups } from './missing-backups.ts';
+import { reviewUnfinishedRollbacks } from './unfinished-rollbacks.ts';
 import { getGuestSettings } from '../../config/machine-settings.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
@@ -48,7 +49,7 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   if (!cluster.guests.known) return;
   const reviews = new Map<string, UnverifiedTurn>();
   const getKey = ({ run, title, verdict }: UnverifiedTurn): string => `${run}/${title}/${verdict}`;
-  const stored = await readMachineRecords(runtime.ports.store, cluster);
+  const stored = await reviewUnfinishedRollbacks(cluster, runtime);
   // A listing may spin up a disk, so only a full refresh makes one.
   const missing = await findMissingBackups(inventory === undefined ? [] : stored, cluster, runtime);
   for (const record of stored)

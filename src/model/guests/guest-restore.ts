@@ -39,8 +39,31 @@ export interface UnfinishedRestore {
   readonly replaced: readonly ReplacedVolume[];
   /** The storages on which the restore makes volumes. */
   readonly storages: readonly string[];
-  /** The volumes that the VMID had on them before. Any other one is the restore's. */
+  /** The volumes that the VMID had on them before. They decide the names of the new ones. */
   readonly earlierVolumes: readonly string[];
+}
+
+/** The volume ID of a linked clone has its base before a slash. */
+export function getVolumeFileName(volume: string): string {
+  return volume.split(/[:/]/).at(-1) ?? '';
+}
+
+function findDiskNumber(volume: string): number | undefined {
+  const digits = /^(?:vm|base|subvol|basevol)-\d+-disk-(\d+)/.exec(getVolumeFileName(volume))?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}
+
+/**
+ * Returns true for a name that the restore gives to one of its new volumes. A killed job leaves no list of them, but the names are fixed
+ * before it begins: each volume gets the lowest free number on its storage. Source: `get_next_vm_diskname` in PVE::Storage::Plugin.
+ */
+export function isNewVolumeName(volume: string, { replaced, earlierVolumes }: UnfinishedRestore): boolean {
+  const [[storage], number] = [volume.split(':'), findDiskNumber(volume)];
+  if (earlierVolumes.includes(volume)) return false;
+  if (number === undefined) return /^vm-\d+-cloudinit(\.\w+)?$/.test(getVolumeFileName(volume));
+  const taken = new Set(earlierVolumes.flatMap((one) => (one.startsWith(`${storage}:`) ? (findDiskNumber(one) ?? []) : [])));
+  const freeBelow = number - [...taken].filter((other) => other < number).length;
+  return !taken.has(number) && freeBelow < replaced.filter((one) => one.storage === storage).length;
 }
 
 export interface RestorePaths {

@@ -14,12 +14,16 @@ export const guestFingerprintSchema = z.object({
 
 export type GuestFingerprint = Readonly<z.infer<typeof guestFingerprintSchema>>;
 
+/** During a restore, the configuration has no name and no network card, and Proxmox VE makes a name up. */
+export function isMadeUpName({ kind, vmid, name, macs }: GuestFingerprint): boolean {
+  return macs === undefined && name === (kind === 'qemu' ? `VM ${vmid}` : `CT${vmid}`);
+}
+
 export function getGuestFingerprint(guest: GuestFacts): GuestFingerprint {
   const { kind, vmid, config } = guest;
   const macs = config.known ? config.value.macs : undefined;
   const shown = findGuestName(guest);
-  // During a restore, the configuration has no name and no network card, and Proxmox VE makes a name up.
-  const name = macs === undefined && shown === (kind === 'qemu' ? `VM ${vmid}` : `CT${vmid}`) ? undefined : shown;
+  const name = isMadeUpName({ kind, vmid, name: shown, macs }) ? undefined : shown;
   return { kind, vmid, ...omitUndefined({ name, uid: getGuestUid(guest), macs }) };
 }
 

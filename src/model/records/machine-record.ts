@@ -6,6 +6,7 @@ import { harmfulUpdateSchema } from './harmful-update.ts';
 import { faultSchema, unfinishedWorkSchema, unverifiedTurnSchema, type UnfinishedWork, type UnverifiedTurn } from './turn-facts.ts';
 import { failedDrainSchema } from './failed-drain.ts';
 import { ignoredShutdownSchema } from './ignored-shutdown.ts';
+import { unfinishedRollbackSchema } from './unfinished-rollback.ts';
 import { isHookRecordTitle } from '../hooks/hook.ts';
 
 /**
@@ -81,6 +82,7 @@ export const machineRecordSchema = z.object({
   unfinished: z.array(unfinishedWorkSchema).readonly().optional(),
   /** What the last refresh has seen of a node on a new kernel. */
   worsening: faultSchema.extend({ holdsKernel: z.boolean() }).optional(),
+  unfinishedRollback: unfinishedRollbackSchema.optional(),
   failedDrain: failedDrainSchema.optional(),
   ignoredShutdown: ignoredShutdownSchema.optional(),
   /** Set while "Start at boot" is off because a run has ended without restoring it. */
@@ -136,8 +138,15 @@ export function isWorsening(kind: ProblemKind): boolean {
   return kind === 'worse' || kind === 'possibly-worse';
 }
 
+/** Such a guest has no complete configuration, so nobody can accept it as it is. */
+function awaitsEndOfRestore({ unfinishedRollback }: MachineRecord): boolean {
+  return unfinishedRollback?.restore !== undefined && unfinishedRollback.isTakenOver !== true;
+}
+
 export function hasAcceptableProblem(record: MachineRecord): boolean {
+  if (awaitsEndOfRestore(record)) return false;
   return (
+    record.unfinishedRollback?.isTakenOver === true ||
     listUnpassedTurns(record).length > 0 ||
     record.autostartOff !== undefined ||
     record.ignoredShutdown?.outage !== undefined ||
@@ -152,9 +161,11 @@ function isAcceptableWork({ isUnwatched }: UnfinishedWork, { title }: MachineRec
 
 /** A person gives up the machine's earlier states, and with them its copies. Work that a run will try again stays due. */
 export function acceptMachine(record: MachineRecord): MachineRecord {
+  if (awaitsEndOfRestore(record)) return record;
   return {
     ...record,
     recheck: undefined,
+    ...(record.unfinishedRollback && { unfinishedRollback: undefined }),
     ...(record.autostartOff && { autostartOff: undefined }),
     ...(record.ignoredShutdown?.outage && { ignoredShutdown: undefined }),
     unverified: record.unverified?.map((turn) => ({ ...turn, verdict: 'passed' })),

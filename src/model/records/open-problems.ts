@@ -11,6 +11,7 @@ import type { Fault, TurnBrief, UnfinishedWork, UnverifiedTurn } from './turn-fa
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { formatGuestRollbackCommand } from '../run/guest-rollback.ts';
 import { listRollbackCopies, listRollbackSnapshots } from './rollback-snapshots.ts';
+import { buildRestoreFault } from './unfinished-rollback.ts';
 
 export interface MachineProblem {
   readonly machine: string;
@@ -56,12 +57,8 @@ export interface ProblemFacts extends Partial<TurnBrief>, Pick<UnfinishedWork, '
   readonly earlierDamage?: string;
   /** True if the machine is not known to work, because of this problem or another. */
   readonly isUnverified?: true;
-  /** Set while a copy holds what the rollback has discarded. */
-  readonly savedUntilMs?: number;
-  /** True if the save of its rollback still exists. */
+  /** True if the save of its rollback still exists, and lacks nothing. */
   readonly isSaved?: true;
-  /** True if that copy is a backup which lacks some volumes or paths. */
-  readonly isSavePartial?: true;
   /** The copy from before the problem. `snapshot` is its name, unless it is a backup that can only become a new guest. */
   readonly wayBack?: { readonly atMs: number; readonly snapshot?: string };
   readonly missingFix?: MissingFix;
@@ -131,12 +128,13 @@ export function listOpenProblems(records: readonly MachineRecord[]): readonly Ma
 type AnyFault = Fault & Partial<UnverifiedTurn> & Pick<UnfinishedWork, 'repeatsOldDamage' | 'obstacle'>;
 
 function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault[] {
-  const { unfinished = [], worsening, repositoryFault, outage, ignoredShutdown, copies = [], isGone } = record;
+  const { unfinished = [], worsening, repositoryFault, outage, ignoredShutdown, copies = [], isGone, guest, unfinishedRollback } = record;
   const listWork = (wanted: string): readonly UnfinishedWork[] => unfinished.filter(({ result }) => result === wanted).reverse();
   if (isGone === true) return [];
   switch (kind) {
     case 'damage':
       return [
+        ...(unfinishedRollback?.restore === undefined || guest === undefined ? [] : [buildRestoreFault(unfinishedRollback, guest)]),
         ...(ignoredShutdown?.outage === undefined ? [] : [ignoredShutdown.outage]),
         ...listUnpassedTurns(record).filter(({ verdict }) => verdict !== 'doubtful'),
         ...listWork('damaged'),
@@ -240,9 +238,7 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
       repeatsOldDamage: fault.repeatsOldDamage,
       state: findState(record, fault),
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
-      isSaved: saved !== undefined || undefined,
-      savedUntilMs: saved && 0,
-      isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
+      isSaved: (saved !== undefined && (saved.backup?.leftOut.length ?? 0) === 0) || undefined,
       wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: findRollbackName(copy, record) }) },
     } as const),
   };

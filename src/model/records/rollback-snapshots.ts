@@ -16,7 +16,7 @@ export function getCopyKind(name: string): 'snapshot' | 'backup' {
 /** Matches the name of a snapshot, or the volume ID of a backup. */
 export const copyNamePattern = /^[a-z](?:[\w-]{1,39}|[\w.-]{0,63}:backup\/[\w.:/-]{1,150})$/i;
 
-/** The owner's backup counts too, if a turn has relied on it. The oldest comes first. */
+/** The oldest comes first. */
 export function listRollbackCopies(record: MachineRecord | undefined): readonly RollbackSnapshot[] {
   const snapshots: readonly GuestCopy[] = listRollbackSnapshots(record);
   return (record?.copies ?? []).filter(

@@ -11,6 +11,9 @@ import {
   type TemporaryChange,
 } from '../../model/run/temporary-change.ts';
 import { findLastHaTarget, findNodeOfFailedStart, type GuestMove, type RunState } from '../../engine/journal/run-state.ts';
+import type { MachineRecord } from '../../model/records/machine-record.ts';
+import { describeUnfinishedRollback } from '../../model/records/unfinished-rollback.ts';
+import { formatAdviceLine } from '../../model/text/advice-steps.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import type { HookRun } from '../../model/hooks/hook.ts';
@@ -150,4 +153,15 @@ export function listTemporaryChangeRecords(entries: readonly JournalEntry[], sta
   }
   const statuses = new Map(state.temporaryChanges.map((change) => [getTemporaryChangeId(change), getTemporaryChangeStatus(change, state)]));
   return records.map((record) => (record.returnedAtMs === undefined ? { ...record, ...statuses.get(record.id) } : record));
+}
+
+/** Lists the rollbacks and restores that are still unfinished, apart from those among the latest run's own changes. */
+export function listEarlierRollbacks(records: readonly MachineRecord[], latest: RunState | undefined) {
+  return records.flatMap(({ title, guest, unfinishedRollback: rollback }) => {
+    if (guest === undefined || rollback === undefined) return [];
+    const [{ kind, vmid }, { run, node: home, sinceMs, byHand }] = [guest, rollback];
+    if (latest?.temporaryChanges.some((change) => change.kind === 'guest-stopped' && change.vmid === vmid) === true) return [];
+    const texts = { what: `${title}: ${describeUnfinishedRollback(rollback)}`, byHand: formatAdviceLine(byHand) };
+    return { kind: 'guest-stopped', id: `guest/${vmid}`, vmid, guest: kind, title, home, run, sinceMs, ...texts } as const;
+  });
 }

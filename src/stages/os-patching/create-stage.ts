@@ -69,6 +69,8 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 import { installsSuspectWithoutRollback, noteSuspectUpdates } from './plan/suspect-updates.ts';
 import { resolveGuestRollback } from './requested-rollback/resolve.ts';
 import { getPurpose } from '../../model/run/run-spec.ts';
+import type { RunContext } from '../../engine/context/run-context.ts';
+import { planResumedRestore, takeOverUnfinishedRestore } from './requested-rollback/resumed-restore.ts';
 import { planRequestedRollback } from './requested-rollback/plan.ts';
 import { readRestartRisks, withRestartRisks } from './restart-need/restart-risks.ts';
 
@@ -198,10 +200,12 @@ export function createOsPatchingStage(
         return [{ on: getMachineConnectionTarget(machine, cluster, runtime.config), refresh, step }];
       });
     },
-    noteOutsideChanges: noteOutsideRollbacks,
+    noteOutsideChanges: noteChangesBeforeRun,
     resolveRollback: resolveGuestRollback,
     plan: async (runtime, cluster) => {
       const purpose = getPurpose(runtime.config);
+      if (purpose.kind === 'guest-rollback' && purpose.rollback.resumes !== undefined)
+        return planResumedRestore(purpose.rollback, purpose.rollback.resumes, cluster, runtime, steps);
       if (purpose.kind === 'guest-rollback') return planRequestedRollback(purpose.rollback, cluster, runtime, steps);
       const { machines, skippedMachines } = selectForRun(runtime, cluster);
       const history = await readPatchHistory(runtime.ports, cluster);
@@ -273,6 +277,11 @@ export function createOsPatchingStage(
     hasRestartedDuringTurn,
     admitResumedTurn: admitPackagesAfterPause,
   };
+}
+
+async function noteChangesBeforeRun(context: RunContext): Promise<void> {
+  await noteOutsideRollbacks(context);
+  await takeOverUnfinishedRestore(context);
 }
 
 function noteUnrelatedDamage(turn: PlannedMachine, records: readonly MachineRecord[]): PlannedMachine {

@@ -2,49 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { publishPackages } from '../../../sim/packages/apt.ts';
-import { getVolumeId, listOwnDisks } from '../../../sim/guests/guest-config.ts';
-import { GiB, type GuestSpec } from '../../../sim/world/spec.ts';
-import { splitCommandLineAtSpaces } from '../../../src/clients/core/command.ts';
-import { buildContainer, NightlySite, securityFix } from '../../engine/records/nightly-site.ts';
-
-const bindMount = { mp0: '/mnt/media,mp=/media' };
-const nextConfigPath = 'priv/proxroll-restore-110.conf';
-const firewallPath = 'firewall/110.fw';
-
-async function patchOvernight(spec: Partial<GuestSpec> = {}, { breaks = true, storage = 'usb' } = {}) {
-  const guests = { 110: buildContainer('films', { pending: [securityFix] }, { config: bindMount, ...spec }) };
-  const config = `guests.patch: { all: { snapshot: if-possible, backup: ${storage} } }`;
-  const site = await NightlySite.create(guests, config, 'targets: 110', [], {
-    storages: { thin: { type: 'lvmthin', content: 'images,rootdir' }, files: { type: 'dir', content: 'rootdir' }, pbs: { type: 'pbs' } },
-  });
-  const { program } = site;
-  const { world } = program;
-  const [guest, node] = [world.guest(110), world.node('pve1')];
-  world.pmxcfs.write(node, firewallPath, 'old rules\n');
-  if (breaks) site.breakAtNextUpgrade(110);
-  await site.passNights();
-  await program.clock.pass(5 * 3_600_000);
-  world.pmxcfs.write(node, firewallPath, 'present rules\n');
-  const call = async (command: string, expectedExit?: number): Promise<string> => {
-    const { exit, out, err } = await program.calls(command.split(' '));
-    await program.ends();
-    const text = `${out} ${err}`.replaceAll(/\s+/g, ' ');
-    assert.equal(exit, expectedExit ?? exit, text);
-    return text;
-  };
-  const observe = () => ({
-    isUp: guest.up,
-    hasUpdate: guest.inside?.apt.installed.get('libexpat1') === '2.7.1-2+deb13u1',
-    config: guest.config.split('\n').sort().join('\n'),
-    volumes: listOwnDisks(guest).map(getVolumeId).sort(),
-    firewall: world.pmxcfs.read(node, firewallPath),
-    leftovers: [...world.pmxcfs.made.keys()].filter((path) => path.includes('proxroll-restore')),
-    lostDisks: world.log.entries.filter(({ event }) => event.type === 'disk.lost').length,
-  });
-  const onRestore = (afterMs: number, act: () => void): void =>
-    void world.log.listen(({ event }) => void (event.type === 'restore.began' && world.timers.after(afterMs, act)));
-  return { site, program, world, node, guest, call, observe, onRestore };
-}
+import { GiB } from '../../../sim/world/spec.ts';
+import { bindMount, firewallPath, patchOvernight } from './restore-site.ts';
 
 test('repairs a container with a bind mount by the command in its message, and leaves its other volumes alone', async () => {
   const config = {
@@ -102,15 +61,11 @@ test('gives a guest no firewall rules that only its backup has', async () => {
   assert.equal(observe().firewall, undefined);
 });
 
-test("returns a verified guest to the owner's backup on which its turn has relied, and dates the loss from that backup", async () => {
-  const { world, guest, call, observe } = await patchOvernight({ backup: { storage: 'usb', ageMs: 0 } }, { breaks: false });
-  assert.deepEqual(
-    world.backups.all.map(({ owner }) => owner),
-    ['user'],
-  );
+test('returns a verified guest to its backup, also after a failed attempt', async () => {
+  const { guest, call, observe } = await patchOvernight({}, { breaks: false });
   guest.restoreFaults.push('is-killed');
   await call('rollback 110 --yes', 6);
-  assert.match(await call('rollback 110 --yes', 0), /was rolled back to its state of .* back to its backup from 2026-03-01 04:00 UTC/);
+  assert.match(await call('rollback 110 --yes', 0), /was rolled back to its state of .* back to its backup from 2026-03-02 03:00 UTC/);
   assert.equal(observe().hasUpdate, false);
 });
 
@@ -151,7 +106,7 @@ for (const [title, spec] of [
     const mail = JSON.stringify(site.messages.at(-1));
     for (const text of [result, mail, await call('status', 6), await call('report')]) {
       assert.match(text, /films was not rolled back.*could not be restored.*premature end/);
-      assert.match(text, /It was started again with its present data.*Its state from before the attempt is saved until/);
+      assert.match(text, /It was started again with its present data.*Its state from before the attempt is saved/);
       assert.match(text, /If the backup is damaged, restore another one/);
       assert.doesNotMatch(text, /films is down|is not running|could not be updated|To undo the update/);
     }
@@ -178,31 +133,6 @@ test('a guest that does not start after its failed restore is down', async () =>
   }
   assert.equal(guest.up, false);
   assert.match(await call('report'), /premature end/);
-});
-
-test('keeps the record of a guest whose unfinished restore has taken its name, and prints commands that bring it back', async () => {
-  const { program, world, node, guest, call, observe, onRestore } = await patchOvernight();
-  const before = observe();
-  // The step cannot end while this file cannot be read.
-  let next = '';
-  onRestore(10_000, () => {
-    if (next !== '') return;
-    next = world.pmxcfs.read(node, nextConfigPath) ?? '';
-    world.pmxcfs.remove(node, nextConfigPath);
-  });
-  guest.restoreFaults.push('is-killed');
-  await call('rollback 110 --yes');
-  world.pmxcfs.write(node, nextConfigPath, next);
-  assert.deepEqual([guest.lock, guest.shownName], ['create', 'CT110']);
-  await call('updates --refresh');
-  assert.match(await call('rollback 110 --yes', 3), /a restore is running or has not finished.*proxroll changes/);
-  const commands = (await call('changes')).match(/mv \S+ \S+|pct start 110/g) ?? [];
-  for (const command of commands) await program.clock.drive(world.execute(node, splitCommandLineAtSpaces(command)));
-  assert.deepEqual({ ...observe(), volumes: before.volumes }, before);
-  await program.clock.pass(60_000);
-  assert.match(await call('status --verbose'), /films.*needs repair/);
-  await call('rollback 110 --yes', 0);
-  assert.equal(observe().hasUpdate, false);
 });
 
 test('stops a restore before it fills the pool', async () => {
@@ -306,4 +236,85 @@ test("advises a new VMID from the start if the backup holds another guest's volu
   assert.doesNotMatch(await call('status'), /proxroll rollback/);
   assert.match(await call('status --verbose'), /pct restore NEW_VMID/);
   assert.match(await call('rollback 110 --yes', 3), /cannot be restored under its own VMID.* is not its own volume/);
+});
+
+const dataVolume = { ...bindMount, mp1: 'thin:vm-110-disk-5,mp=/config,backup=1,size=1G' };
+
+for (const storage of ['usb', 'pbs'])
+  test(`gives each volume's root the owner that it has in the backup on ${storage}`, async () => {
+    const { guest, call } = await patchOvernight({ config: dataVolume }, { storage, root: ['thin:vm-110-disk-5', '1005:1005 750'] });
+    guest.volumeRoots.set('thin:vm-110-disk-5', '999:999 700');
+    await call('rollback 110 --yes', 0);
+    assert.deepEqual([...guest.volumeRoots], [['thin:vm-110-disk-0', '1005:1005 750']]);
+  });
+
+const onAliases = { storage: 'files', config: { ...bindMount, mp1: 'alias:110/vm-110-disk-1.raw,mp=/config,backup=1,size=1G' } };
+
+test('keeps the present guest if the owners of its mount points cannot be set', async () => {
+  const { guest, call, observe } = await patchOvernight(onAliases);
+  const before = observe();
+  guest.restoreFaults.push('refuses-owners');
+  assert.match(
+    await call('rollback 110 --yes', 6),
+    /could not be restored.*the owners and permissions of its mount points could not be set/,
+  );
+  assert.deepEqual(observe(), before);
+});
+
+test('deletes only the replaced volumes if two storages name one folder', async () => {
+  const { world, call, observe } = await patchOvernight(onAliases);
+  assert.doesNotMatch(await call('rollback 110 --yes', 0), /pvesm free|left .* behind/);
+  const { isUp, volumes, lostDisks } = observe();
+  assert.deepEqual(
+    [isUp, volumes, lostDisks, world.contents.listLost()],
+    [true, ['alias:110/vm-110-disk-2.raw', 'files:110/vm-110-disk-3.raw'], 0, []],
+  );
+});
+
+test('refuses to replace a volume that the guest also has under the name of another storage', async () => {
+  const { call } = await patchOvernight({ storage: 'files', config: { ...bindMount, unused0: 'alias:110/vm-110-disk-0.raw' } });
+  assert.match(await call('rollback 110 --yes', 3), /another of its settings names files:110\/vm-110-disk-0.raw/);
+});
+
+for (const [outcome, faults, kept] of [
+  ['succeeds', [], 'zfs:subvol-110-disk-1'],
+  ['is killed', ['is-killed'], 'zfs:subvol-110-disk-0'],
+] as const)
+  test(`leaves a volume that somebody makes during a restore that ${outcome}`, async () => {
+    const { guest, call, observe, onRestore } = await patchOvernight();
+    const theirs = { key: 'mp5', storage: 'zfs', volume: 'subvol-110-disk-2', bytes: GiB };
+    onRestore(1000, () => void (guest.detachedDisks = [...guest.detachedDisks, theirs]));
+    guest.restoreFaults.push(...faults);
+    await call('rollback 110 --yes');
+    assert.deepEqual(observe().volumes, [kept, 'zfs:subvol-110-disk-2']);
+  });
+
+test('keeps the notes, and lists the keys of the settings that go back, but not their values', async () => {
+  const { world, node, guest, call } = await patchOvernight();
+  world.pmxcfs.write(node, guest.configPath, `#moved to the cellar\n${guest.config.replace('memory: 2048', 'memory: 64')}tags: hunter2\n`);
+  const plan = await call('rollback 110 --dry-run', 0);
+  assert.match(plan, /these settings go back to those in the backup, and its notes stay: memory, tags /);
+  assert.doesNotMatch(plan, /hunter2/);
+  await call('rollback 110 --yes', 0);
+  assert.match(guest.config, /^#moved to the cellar\n[^#]*\nmemory: 2048\n[^#]*$/);
+});
+
+test("deletes proxroll's own snapshots once the guest is saved", async () => {
+  const { world, guest, call, observe } = await patchOvernight();
+  guest.snapshots = ['proxroll-20260302-0500-abcd'];
+  assert.match(await call('rollback 110 --dry-run', 0), /own snapshots go with the present volumes: proxroll-20260302-0500-abcd/);
+  guest.backupFaults.push('fails');
+  await call('rollback 110 --yes');
+  assert.deepEqual(guest.snapshots, ['proxroll-20260302-0500-abcd']);
+  await call('rollback 110 --yes', 0);
+  assert.deepEqual([guest.snapshots, observe().hasUpdate, world.contents.listLost()], [[], false, []]);
+});
+
+test('never destroys a save, even with --no-save', async () => {
+  const { guest, call } = await patchOvernight();
+  guest.snapshots = ['proxroll-20260302-0500-abcd-saved'];
+  assert.match(
+    await call('rollback 110 --yes --no-save', 3),
+    /would destroy what an earlier rollback has saved.* proxroll saves 110 --delete/,
+  );
 });

@@ -18,7 +18,10 @@ function decide(archived: string, present = archived, more: Partial<RestoreFacts
     archived: parseRestoreConfig(kind, archived),
     archivedKeys: listArchivedKeys(kind, archived),
     excludedPaths: undefined,
-    otherGuests: [{ title: 'ct 109 (other)', uses: ['thin:vm-108-disk-00', '/mnt/media'] }],
+    aliasedVolumes: [],
+    snapshotsOfSaves: [],
+    ownSnapshots: [],
+    sharers: [{ vmid: 109, title: 'ct 109 (other)', volume: 'thin:vm-108-disk-00' }],
     ...more,
   });
   if ('why' in decision) return `${decision.why}${decision.remedy === undefined ? '' : ` => ${decision.remedy}`}`;
@@ -55,13 +58,20 @@ const refusals: readonly (readonly [string, () => string, RegExp])[] = [
   ['excluded paths', () => decide(root, root, { excludedPaths: '/srv/cache' }), /leaves \/srv\/cache out .* would be lost$/],
   [
     'a volume that another guest mounts',
-    () => decide(root, root, { otherGuests: [{ title: 'ct 9', uses: ['thin:vm-108-disk-0'] }] }),
-    /^ct 9 also uses/,
+    () => decide(root, root, { sharers: [{ vmid: 9, title: 'ct 9', volume: 'thin:vm-108-disk-0' }] }),
+    /^it shares thin:vm-108-disk-0 with ct 9$/,
+  ],
+  ['a guest that may share one', () => decide(root, root, { sharers: [{ vmid: 9, title: 'ct 9' }] }), /may share .* ct 9.* => repair/],
+  ['a volume under two names', () => decide(root, root, { aliasedVolumes: ['thin:vm-108-disk-0'] }), /gets a new name$/],
+  [
+    "proxroll's own snapshot if a save needs it",
+    () => decide(root, `${root}[base]\n${root}`, { ownSnapshots: ['base'], snapshotsOfSaves: ['base'] }),
+    /has saved, together with its snapshots: base => .*: proxroll saves 108 --delete$/,
   ],
   [
-    'a dataset that another guest binds',
-    () => decide(data('zfs:subvol-108-disk-1'), undefined, { otherGuests: [{ title: 'ct 9', uses: ['/rpool/subvol-108-disk-1/photos'] }] }),
-    /^ct 9 also uses its volume zfs:subvol-108-disk-1$/,
+    "only the owner's snapshot",
+    () => decide(root, `${root}[ours]\n${root}[mine]\n${root}`, { ownSnapshots: ['ours'] }),
+    /its snapshots: mine => [^;]* pct delsnapshot 108 mine$/,
   ],
   ['a path of the volume in a setting', () => decide(`${root}lxc.mount.entry: /dev/pve/vm-108-disk-0 mnt none bind\n`), /gets a new name$/],
   ['a volume that is attached twice', () => decide(`${root}mp0: thin:vm-108-disk-0,mp=/a,size=8G\n`), /gets a new name$/],

@@ -7,9 +7,19 @@ import type { RestoreConfig, RestoredResources } from '../../../model/guests/gue
 
 const volumeKeyPattern = /^(rootfs|(mp|unused|ide|sata|scsi|virtio|efidisk|tpmstate)\d+)$/;
 
+/** Only a line feed ends a line. A regular expression's `m` flag would also end it at U+2028, which a value may hold. */
+function splitSections(text: string): readonly string[] {
+  return text.split(/(?<=^|\n)\[/);
+}
+
 function listCurrentLines(text: string): readonly string[] {
-  const [current = ''] = text.split(/^\[/m);
+  const [current = ''] = splitSections(text);
   return current.split('\n').filter((line) => line.trim() !== '');
+}
+
+function listPendingLines(text: string): readonly string[] {
+  const pending = splitSections(text).find((section) => /^(PENDING|pve:pending)\]/.test(section));
+  return pending?.split('\n').slice(1) ?? [];
 }
 
 /** A comment has the empty key. */
@@ -43,13 +53,12 @@ export function mentionsVolume(text: string, volume: string): boolean {
 export function parseRestoreConfig(kind: GuestKind, text: string): RestoreConfig {
   const lines = listCurrentLines(text);
   const { volumes, snapshots = [] } = parseGuestConfig(kind, text.split('\n'));
-  const pending = text.split(/^\[/m).find((section) => /^(PENDING|pve:pending)\]/.test(section)) ?? '';
   const networkCards = lines.filter((line) => /^net\d+$/.test(getKey(line))).join(' ');
   return {
     volumes,
     snapshots,
     isProtected: /^(1|on|yes|true)$/i.test(findSetting(text, 'protection') ?? ''),
-    hasPendingVolumes: pending.split('\n').some((line) => volumeKeyPattern.test(getKey(line))),
+    hasPendingVolumes: listPendingLines(text).some((line) => volumeKeyPattern.test(getKey(line))),
     macs: networkCards.toLowerCase().match(/(?<==)(?:[\da-f]{2}:){5}[\da-f]{2}/g) ?? [],
     otherSettings: lines.filter((line) => getKey(line) !== '' && !volumeKeyPattern.test(getKey(line))),
   };
@@ -73,7 +82,7 @@ export function listRestoredResources(kind: GuestKind, archive: string, archived
 
 /** Lists the keys of the volumes whose data is in a backup. vzdump adds a comment for each to the configuration of a VM. */
 export function listArchivedKeys(kind: GuestKind, archived: string): readonly string[] {
-  if (kind === 'qemu') return [...archived.matchAll(/^#qmdump#map:([a-z]+\d+):/gm)].map(([, key = '']) => key);
+  if (kind === 'qemu') return [...archived.matchAll(/(?<=^|\n)#qmdump#map:([a-z]+\d+):/g)].map(([, key = '']) => key);
   return parseGuestConfig(kind, archived.split('\n')).volumes.flatMap((volume) => (isInBackup(kind, volume) ? volume.key : []));
 }
 
@@ -86,9 +95,32 @@ export interface ConfigTexts {
   readonly extracted: string;
 }
 
+function isNote(line: string): boolean {
+  return line.startsWith('#') || getKey(line) === 'description';
+}
+
+/** Lists the keys of the settings that a restore changes, and of the pending changes that it drops. Their values may be secrets. */
+export function listRevertedKeys(
+  { archived, present }: Omit<ConfigTexts, 'extracted'>,
+  replacedKeys: readonly string[],
+): readonly string[] {
+  const pending = listPendingLines(present).flatMap((line) =>
+    getKey(line) === 'delete' ? (line.match(/(?<=[\s,;!])[a-z][\w.-]*/g) ?? []) : getKey(line),
+  );
+  const read = (text: string, key: string): string =>
+    (replacedKeys.includes(key)
+      ? [...listVolumeOptions(text, key)].sort()
+      : listCurrentLines(text).filter((line) => getKey(line) === key)
+    ).join('\n');
+  const changed = [...listCurrentLines(present), ...listCurrentLines(archived)]
+    .map(getKey)
+    .filter((key) => (replacedKeys.includes(key) || !volumeKeyPattern.test(key)) && read(archived, key) !== read(present, key));
+  return [...new Set([...changed, ...pending])].filter((key) => !['', 'description', 'lock', 'parent', 'vmgenid'].includes(key)).sort();
+}
+
 /**
- * Builds the configuration of a restored guest. It has the backup's settings, the new volumes for `replacedKeys`, and every other volume as
- * it is attached at present. A VM keeps the new `vmgenid`, which tells its operating system that it has gone back in time.
+ * Builds the configuration of a restored guest. It has the backup's settings, the new volumes for `replacedKeys`, and the notes and every
+ * other volume as they are at present. A VM keeps the new `vmgenid`, which tells it that it has gone back in time.
  *
  * @returns `undefined` unless Proxmox VE has made a new volume for each of those keys.
  */
@@ -104,7 +136,7 @@ export function buildRestoredConfig({ archived, present, extracted }: ConfigText
   const generation = findSetting(extracted, 'vmgenid');
   const lines = listCurrentLines(archived).flatMap((line) => {
     const key = getKey(line);
-    if (/^#(qm|vz)dump#/.test(line) || key === 'lock' || key === 'parent') return [];
+    if (isNote(line) || key === 'lock' || key === 'parent') return [];
     if (key === 'vmgenid' && generation !== undefined) return `vmgenid: ${generation}`;
     return volumeKeyPattern.test(key) ? (volumeLines.get(key) ?? []) : line;
   });
@@ -114,5 +146,5 @@ export function buildRestoredConfig({ archived, present, extracted }: ConfigText
     const next = lines.findIndex((other) => getKey(other) > key || getKey(other).startsWith('lxc.'));
     lines.splice(next === -1 ? lines.length : next, 0, line);
   }
-  return `${lines.join('\n')}\n`;
+  return `${[...listCurrentLines(present).filter(isNote), ...lines].join('\n')}\n`;
 }

@@ -23,6 +23,7 @@ import { mib } from '../../../model/text/format.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { findSetting, listArchivedKeys, listVolumeOptions, parseRestoreConfig } from './config-text.ts';
+import { isTarArchive, volumeRootsScript } from './volume-roots.ts';
 
 /** Reads the configuration at the start of an archive. The error quotes nothing, because it may hold a password. */
 export function archivedConfigQuery(archive: string): Query<string> {
@@ -73,6 +74,14 @@ export function guestVolumesQuery({ kind, vmid, node }: RestoredGuest, storage: 
   return jsonQuery({ ...command, argv: [...command.argv, ...filter] }, z.array(row), (rows) =>
     rows.flatMap(({ volid, vmid: owner, used }) => (owner === vmid ? [{ volume: volid, usedBytes: used }] : [])),
   );
+}
+
+/** Reads a volume's path, which is a URL on some storages. */
+export function volumeLocationQuery(volume: string): Query<string> {
+  return textQuery(readOnlyCommand(commandTimeoutsMs.pvesh, 'pvesm', 'path', assertNotCliOption(volume)), (text, source) => {
+    if (!/^\S*\//.test(text)) throw createUnparsableOutputError(source, 'a path', '');
+    return text.trim();
+  });
 }
 
 /** Asks the storage itself, because what Proxmox VE broadcasts may be ten seconds old. It is `undefined` if the storage reports no size. */
@@ -134,20 +143,21 @@ export function unmountRestoreCommand(vmid: number): ShellCommand {
 
 /**
  * The arguments are the guest's configuration file, its copy, the lock file of migration and replication, the one line of a configuration
- * without disks, and the restore command.
+ * without disks, the script that completes a `pct restore` (or nothing), and the restore command.
  *
  * - A replication during the restore would delete the replicas of the disks that the configuration lacks, so the script holds its lock.
  * - `cmp` refuses a guest that somebody has locked, changed or moved since the copy was made.
  * - `sync` comes before the success, because ZFS keeps the last seconds in memory.
  * - A failed `pct restore` deletes the configuration, so the last line keeps the VMID taken. The trap lets a stopped job reach that line.
  */
-export const restoreScript = `config=$1 copy=$2 lock=$3 diskless=$4
-shift 4
+export const restoreScript = `config=$1 copy=$2 lock=$3 diskless=$4 roots=$5
+shift 5
 mkdir -p "$(dirname "$lock")" && exec 9>>"$lock" || exit 1
 flock -w 300 9 || { echo 'error: a replication or migration of the guest is running' >&2; exit 1; }
 cmp -s "$config" "$copy" || { echo "error: the guest's configuration has just been changed" >&2; exit 1; }
 trap : HUP INT PIPE TERM
-printf '%s\\n' "$diskless" >"$config" && "$@" 9>&- && sync && exit 0
+printf '%s\\n' "$diskless" >"$config" && "$@" 9>&- &&
+  { [ -z "$roots" ] || perl -e "$roots" "$3" "$4" 9>&-; } && sync && exit 0
 [ -e "$config" ] || echo 'lock: create' >"$config"
 exit 1`;
 
@@ -167,7 +177,8 @@ export function restoreJobArgv(guest: RestoredGuest, archive: string, archived: 
       ? ['qm', 'create', `${vmid}`, '--archive', assertNotCliOption(archive)]
       : ['pct', 'restore', `${vmid}`, assertNotCliOption(archive), ...listNewMountPoints(archived)];
   const lock = `/var/lock/pve-manager/pve-migrate-${vmid}`;
-  return ['sh', '-c', restoreScript, 'restore', config, nextConfig, lock, diskless, ...restore, ...keptStopped];
+  const roots = kind === 'lxc' && isTarArchive(archive) ? volumeRootsScript : '';
+  return ['sh', '-c', restoreScript, 'restore', config, nextConfig, lock, diskless, roots, ...restore, ...keptStopped];
 }
 
 /** With these options, `pct restore` makes each volume on its own storage, and mounts nothing else while it extracts. */

@@ -1,13 +1,11 @@
-/** Finds the backups to which `proxroll rollback GUEST` can return, checks one, and says what its restore does. Nothing is changed. */
+/** Checks the backup to which `proxroll rollback GUEST` returns, and says what its restore does. Nothing is changed. */
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
 import { readRun } from '../../../engine/stored-runs/stored-runs.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
 import { createExcludedPathsRefusal } from '../../../gates/rollback/guest-restore.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { findPlannedBackup } from '../../../model/plan/protection.ts';
-import type { MachineRecord } from '../../../model/records/machine-record.ts';
 import type { RollbackSnapshot } from '../../../model/records/rollback-snapshots.ts';
 import { formatCause } from '../../../model/run/cause.ts';
 import type { Finding } from '../../../model/run/finding.ts';
@@ -21,18 +19,9 @@ import { formatList } from '../../../model/text/format.ts';
 import { joinText, rich } from '../../../model/text/rich-text.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import { describeRestoreAsNewGuest } from '../backup/restore-advice.ts';
+import { listRevertedKeys } from '../clients/config-text.ts';
 import { assessRestore, type PossibleRestore, type RestoreAssessment } from '../restore/assess-restore.ts';
 import { findExclusionFiles } from '../restore/exclusion-files.ts';
-
-/** That turn may have relied on the owner's backup, which the record forgets, or on that of an earlier turn. */
-export async function readBackupOfLastTurn(store: StateStore, record: MachineRecord | undefined): Promise<RollbackSnapshot | undefined> {
-  const last = record?.lastTurn && (await readRun(store, record.lastTurn.run));
-  // A rollback that has failed is tried again with the same backup.
-  const [updateRun] = (last?.readable === true ? last.state.guestRollback?.runs : undefined) ?? [];
-  const stored = updateRun === undefined ? last : await readRun(store, updateRun);
-  const copy = record !== undefined && stored?.readable === true ? findCopyOfTurn(record.title, stored.state) : undefined;
-  return copy?.backup === undefined || copy.name === undefined ? undefined : { ...copy, name: copy.name };
-}
 
 /** Returns the rollback with the time at which its backup began, which may be hours before the update, or the finding that refuses it. */
 export async function resolveRestore(
@@ -79,10 +68,19 @@ async function readExcludedPaths(store: StateStore, run: string, title: string):
   return turn && findPlannedBackup(turn)?.excludedPaths;
 }
 
-export function describeRestoreWork({ replaced, untouched }: PossibleRestore, { replicas }: GuestFacts): readonly string[] {
+export function describeRestoreWork(restore: PossibleRestore, { replicas }: GuestFacts): readonly string[] {
+  const { replaced, untouched, deletedSnapshots } = restore;
+  const settings = listRevertedKeys(
+    restore,
+    replaced.map(({ key }) => key),
+  );
   const kept = untouched.map(({ key, volume }) => `${key} (${volume})`);
   return [
     `restores ${formatList(replaced.map(({ key }) => key))} to new volumes, and only then deletes the present ones`,
+    settings.length === 0
+      ? 'its settings are the same as in the backup, and its notes stay'
+      : `these settings go back to those in the backup, and its notes stay: ${settings.join(', ')}`,
+    ...(deletedSnapshots.length === 0 ? [] : [`proxroll's own snapshots go with the present volumes: ${deletedSnapshots.join(', ')}`]),
     ...(kept.length === 0
       ? []
       : [`the data in ${formatList(kept)} is not in the backup: it stays attached as it is, and does not go back`]),

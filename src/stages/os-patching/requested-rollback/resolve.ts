@@ -24,12 +24,14 @@ import { cmd, rich, type RichText, joinText } from '../../../model/text/rich-tex
 import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { listHeldCopies } from '../../../model/copies/held-copies.ts';
-import { readBackupOfLastTurn, resolveRestore } from './requested-restore.ts';
+import { resolveRestore } from './requested-restore.ts';
 import { type GuestWithStorages, assessRollbackOnStorages, listOwnSnapshots } from '../storage/storage-readiness.ts';
 import { listNewerSnapshotRemovals } from '../rollback/manual-rollback.ts';
 import { readZfsSnapshotsWithHolds } from '../storage/zfs-volumes.ts';
 import { describeCopy, type GuestCopy, isSavedState } from '../../../model/records/guest-copy.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { resolveUnfinishedRestore } from './resumed-restore.ts';
+import { formatAdviceLine } from '../../../model/text/advice-steps.ts';
 import { findSaveObstacle } from './requested-save.ts';
 import { isDeletedByRollback } from '../../../gates/rollback/rollback-storage.ts';
 
@@ -40,17 +42,16 @@ export async function resolveGuestRollback(
   { snapshot: named, skipsSave }: Omit<GuestRollbackRequest, 'guest'>,
 ): Promise<GuestRollback | Finding> {
   const title = formatGuestTitle(guest);
-  const obstacle = findGuestObstacle(guest, cluster, runtime);
-  if (obstacle !== undefined)
-    return createRollbackFinding(title, `${title} cannot be rolled back now`, obstacle.why, obstacle.remedy ?? '');
   const { store } = runtime.ports;
   // A guest that has taken over a VMID does not inherit the record.
   const record = findMachineRecord(await readMachineRecords(store, cluster), title);
+  const unfinished = await resolveUnfinishedRestore(guest, record, runtime);
+  const obstacle = findGuestObstacle(guest, cluster, runtime) ?? (unfinished === undefined ? findLockObstacle(guest, record) : undefined);
+  if (obstacle !== undefined)
+    return createRollbackFinding(title, `${title} cannot be rolled back now`, obstacle.why, obstacle.remedy ?? '');
+  if (unfinished !== undefined) return unfinished;
   const existing = valueOrDefault(guest.config, undefined)?.snapshots ?? [];
-  const recorded = listRollbackCopies(record).filter(({ name, backup }) => backup !== undefined || existing.includes(name));
-  const lastBackup = await readBackupOfLastTurn(store, record);
-  const isUnrecorded = lastBackup !== undefined && record?.copies?.some(({ name }) => name === lastBackup.name) !== true;
-  const snapshots = isUnrecorded ? [...recorded, lastBackup] : recorded;
+  const snapshots = listRollbackCopies(record).filter(({ name, backup }) => backup !== undefined || existing.includes(name));
   const turns = await readPastTurns(
     store,
     guest.vmid,
@@ -59,9 +60,6 @@ export async function resolveGuestRollback(
   );
   const held = record === undefined ? [] : listHeldCopies({ ...record, unverified: listUnpassedTurns(record), recheck: undefined });
   const choice = chooseRollbackSnapshot(snapshots, turns, named, held, record);
-  // The last turn may have relied on the backup of the one before it.
-  if (choice.kind === 'only-older' && choice.others.some(({ name }) => name === lastBackup?.name))
-    return resolveGuestRollback(runtime, cluster, guest, omitUndefined({ snapshot: lastBackup?.name, skipsSave }));
   if (choice.kind !== 'chosen') {
     const advice = offerOtherSnapshots(guest, choice.others, held);
     if (choice.kind === 'ambiguous')
@@ -102,19 +100,26 @@ function findGuestObstacle(guest: GuestFacts, cluster: ClusterState, { config }:
   if (reservation !== undefined) return toReservedSkip(reservation);
   for (const fact of [guest.config, guest.status])
     if (!fact.known) return { why: `its state on ${guest.node} is unknown: ${fact.why}`, remedy: cmd`proxroll check` };
-  if (guest.lock === 'create')
-    return { why: 'a restore is running or has not finished', remedy: rich`if proxroll has begun it, see: ${cmd`proxroll changes`}` };
-  if (guest.lock === 'rollback')
-    return {
-      why: 'an earlier rollback has not finished',
-      remedy: rich`for the commands that complete it: ${cmd`proxroll status --verbose`}`,
-    };
   if (guest.ha?.crmState === 'error')
     return {
       why: 'its HA state is error',
       remedy: rich`clear that first: ${cmd`ha-manager set ${getHaServiceId(guest)} --state disabled`}`,
     };
   return getNodeHoldSkipReason(guest, cluster);
+}
+
+function findLockObstacle({ lock }: GuestFacts, record: MachineRecord | undefined): SkipReason | undefined {
+  if (lock === 'create')
+    return { why: 'a restore is running or has not finished', remedy: "wait for it, or check the guest's task log in Proxmox VE" };
+  if (lock !== 'rollback') return undefined;
+  const byHand = record?.unfinishedRollback?.byHand;
+  return {
+    why: 'an earlier rollback has not finished',
+    remedy:
+      byHand === undefined
+        ? rich`for the commands that complete it: ${cmd`proxroll status --verbose`}`
+        : rich`complete it ${formatAdviceLine(byHand)}`,
+  };
 }
 
 function offerOtherSnapshots({ vmid }: GuestFacts, others: readonly RollbackSnapshot[], held: readonly GuestCopy[]): RichText {

@@ -10,6 +10,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { listVolumeOptions } from '../clients/config-text.ts';
 import { exclusionFilesQuery } from '../clients/guest-restore.ts';
+import { isPxarArchive } from '../clients/volume-roots.ts';
 import { getMachineConnectionTarget, guestToMachine } from '../machine/machine.ts';
 import type { PossibleRestore } from './assess-restore.ts';
 
@@ -20,8 +21,7 @@ export async function findExclusionFiles(
   cluster: ClusterState,
   { ports: { shell }, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<RestoreRefusal | undefined> {
-  // Only a container's backup on a backup server has such a name.
-  if (!archive.includes(':backup/ct/')) return undefined;
+  if (!isPxarArchive(archive)) return undefined;
   const options = replaced.flatMap(({ key }) => listVolumeOptions(present, key));
   const mountPoints = options.flatMap((option) => (option.startsWith('mp=') ? option.replace(/^mp=\/*/, '/') : []));
   const host = getMachineConnectionTarget(guestToMachine(guest, config), cluster, config);

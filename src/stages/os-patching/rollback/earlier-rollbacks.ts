@@ -1,18 +1,22 @@
 /**
- * Completes a rollback that an earlier run had to give up while one of the guest's disks was missing. A guest cannot start without that disk,
- * so it has not run since, and the rollback discards nothing more.
+ * Finishes the rollbacks and restores that earlier runs had to give up, from the guests' records. A rollback to a snapshot is repeated only
+ * while one of the guest's disks is missing. A guest cannot start without that disk, so it has not run since.
  */
 import { readHaState, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
 import { readRun } from '../../../engine/stored-runs/stored-runs.ts';
 import { isPauseOrCancelRequested } from '../../../engine/requests/control-requests.ts';
-import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
+import { readRecordBeforeRun, updateMachineRecords } from '../../../engine/records/record-store.ts';
+import { endUnfinishedRollback } from '../../../engine/records/unfinished-rollback.ts';
+import { findMachineReservation } from '../../../gates/run-control/reservations.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { catchTransientError } from '../../../engine/errors/transient-errors.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
-import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
+import type { MachineRecord } from '../../../model/records/machine-record.ts';
+import type { UnfinishedRollback } from '../../../model/records/unfinished-rollback.ts';
+import { isIntervention, readStoredPurpose } from '../../../model/run/purpose.ts';
+import { formatAdviceLine } from '../../../model/text/advice-steps.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { formatRollbackCompletion, listRemovedDisks, type TemporaryChange } from '../../../model/run/temporary-change.ts';
-import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
+import { formatRollbackCompletion, listRemovedDisks } from '../../../model/run/temporary-change.ts';
 import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
 import { isSnapshotBeforeUpdate, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { finishGuestJob } from '../copies/own-snapshots.ts';
@@ -21,17 +25,25 @@ import { listGuestStorages } from '../storage/read-pools.ts';
 import { listMissingChainImages, listMissingDisks, recreateDisks } from '../storage/missing-disks.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 import { rich } from '../../../model/text/rich-text.ts';
+import { finishEarlierRestore, type EarlierRollback, type RollbackCompletion } from './earlier-restore.ts';
+import { findUnsavedData } from './unsaved-data.ts';
 
-/** Covers the guests that the run has selected, and has skipped because they are stopped. */
+/** A restore takes its guest's tags away, so it is finished whether or not the run has selected the guest. */
 export async function completeEarlierRollbacks(context: RunContext): Promise<void> {
-  const skipped =
-    context.state().plan?.skippedMachines.filter(({ isOnHold, isReserved }) => isOnHold !== true && isReserved !== true) ?? [];
-  const cluster = context.getClusterState();
+  const [state, cluster] = [context.state(), context.getClusterState()];
   for (const guest of valueOrDefault(cluster.guests, [])) {
     const title = formatGuestTitle(guest);
-    if (valueOrDefault(guest.status, undefined)?.kind !== 'stopped' || skipped.every(({ subject }) => subject !== title)) continue;
-    if (getNodeHoldSkipReason(guest, cluster) !== undefined) continue;
-    const error = await catchTransientError(() => completeRollback(guest, title, context));
+    if (valueOrDefault(guest.status, undefined)?.kind !== 'stopped' || getNodeHoldSkipReason(guest, cluster) !== undefined) continue;
+    const skip = state.plan?.skippedMachines.find(({ subject }) => subject === title);
+    const isReserved = skip?.isReserved ?? findMachineReservation({ title, guest }, context.runtime.config.reservations ?? [], cluster);
+    if (skip?.isOnHold === true || isReserved !== undefined) continue;
+    const record = await readRecordBeforeRun(title, context);
+    if (skip === undefined && (record?.unfinishedRollback?.restore === undefined || isIntervention(readStoredPurpose(state)))) continue;
+    const error = await catchTransientError(() =>
+      record?.unfinishedRollback === undefined
+        ? warnOfMissingDisks(guest, title, context)
+        : completeRollback(guest, record, record.unfinishedRollback, context),
+    );
     if (error !== undefined) {
       const headline = `its unfinished rollback was not completed: ${error.message}`;
       await context.record({ type: 'warned', subject: title, headline, advice: 'the next run tries again' });
@@ -39,18 +51,46 @@ export async function completeEarlierRollbacks(context: RunContext): Promise<voi
   }
 }
 
-async function completeRollback(guest: GuestFacts, title: string, context: RunContext): Promise<void> {
-  const { snapshot, changes = [] } = (await findEarlierRollback(guest, title, context)) ?? {};
-  if (snapshot === undefined) return warnOfMissingDisks(guest, title, context);
-  if (context.stop.aborted || (await isPauseOrCancelRequested(context))) return;
+async function completeRollback(
+  guest: GuestFacts,
+  record: MachineRecord,
+  rollback: UnfinishedRollback,
+  context: RunContext,
+): Promise<void> {
+  if (rollback.isTakenOver === true || context.stop.aborted || (await isPauseOrCancelRequested(context))) return;
+  const { ports } = context.runtime;
+  const stored = await readRun(ports.store, rollback.run);
+  const earlier = { guest, record, rollback, state: stored.readable ? stored.state : undefined };
+  const completion =
+    rollback.restore === undefined
+      ? await repeatRollback(earlier, context)
+      : await finishEarlierRestore(earlier, rollback.restore, context);
+  if (completion === undefined) return;
+  if (completion.isComplete) await handBackToHa(rollback, context);
+  const isOwn = (one: MachineRecord): boolean => one.title === record.title && one.unfinishedRollback?.run === rollback.run;
+  await updateMachineRecords(ports, (records) => records.map((one) => (isOwn(one) ? completion.update(one) : one)));
+}
+
+async function repeatRollback(
+  { guest, record: { title }, rollback, state }: EarlierRollback,
+  context: RunContext,
+): Promise<RollbackCompletion | undefined> {
+  const { copy: snapshot } = rollback;
+  if (state === undefined) return void (await warnOfMissingDisks(guest, title, context));
+  const changes = state.temporaryChanges;
   const current = await readGuestWithStorages(guest.vmid, context);
   const { lock } = current.guest;
-  if ((lock ?? 'rollback') !== 'rollback' || (await listMissingChainImages(current.storages, snapshot)).length > 0) return;
+  if ((lock ?? 'rollback') !== 'rollback' || (await listMissingChainImages(current.storages, snapshot)).length > 0) return undefined;
   const missing = await listMissingDisks(current.storages, snapshot);
   // An attempt like this one may have been interrupted after it had recreated the disks.
   const wasRecreated =
     lock === 'rollback' && changes.some((one) => one.kind === 'guest-stopped' && one.vmid === guest.vmid && one.missingDisks !== undefined);
-  if ((missing.length === 0 && !wasRecreated) || (await assessRollbackOnStorages(current, snapshot)).kind !== 'possible') return;
+  if ((missing.length === 0 && !wasRecreated) || (await assessRollbackOnStorages(current, snapshot)).kind !== 'possible') return undefined;
+  const gap = await findUnsavedData(rollback.title, current.guest, state, context);
+  if (gap !== undefined) {
+    const headline = `its unfinished rollback was not completed, because ${gap.why}`;
+    return void (await context.record({ type: 'warned', subject: title, headline, advice: formatAdviceLine(rollback.byHand) }));
+  }
   const hostShell = getHostShell(context, current.guest.node);
   if (missing.length > 0) await recreateDisks(title, missing, snapshot, hostShell, context);
   else
@@ -61,9 +101,10 @@ async function completeRollback(guest: GuestFacts, title: string, context: RunCo
       advice: '',
     });
   const job = await finishGuestJob({ hostShell, guest }, context, repairSnapshotArgv(guest, snapshot, 'roll-back-and-start'));
-  if (job.kind === 'succeeded') return handBackToHa(title, changes, context);
+  if (job.kind === 'succeeded') return { update: endUnfinishedRollback, isComplete: true };
   const headline = `its rollback has failed again${job.kind === 'failed' ? `: ${job.cause}` : ''}`;
   await context.record({ type: 'warned', subject: title, headline, advice: "check the guest's task log in Proxmox VE" });
+  return undefined;
 }
 
 /** A rollback that the administrator has begun is theirs to complete, because it may have been meant for another snapshot. */
@@ -86,24 +127,10 @@ async function warnOfMissingDisks(guest: GuestFacts, title: string, context: Run
   });
 }
 
-/** The journal of a run is kept for as long as the damage that it has left is open. */
-async function findEarlierRollback(
-  { vmid }: GuestFacts,
-  title: string,
-  context: RunContext,
-): Promise<{ readonly snapshot: string; readonly changes: readonly TemporaryChange[] } | undefined> {
-  const turn = listUnpassedTurns(await readRecordBeforeRun(title, context)).at(-1);
-  const stored = turn && (await readRun(context.runtime.ports.store, turn.run));
-  if (stored?.readable !== true) return undefined;
-  const snapshot = findUnfinishedRollback(stored.state, vmid);
-  return snapshot === undefined ? undefined : { snapshot, changes: stored.state.temporaryChanges };
-}
-
 /** The earlier run has kept the guest outside HA. Any state but `ignored` is the administrator's choice. */
-async function handBackToHa(title: string, changes: readonly TemporaryChange[], context: RunContext): Promise<void> {
-  const change = changes.find((one) => one.kind === 'ha-ignored' && one.node === title);
-  if (change?.kind !== 'ha-ignored') return;
+async function handBackToHa({ ha }: UnfinishedRollback, context: RunContext): Promise<void> {
+  if (ha === undefined) return;
   const { resources } = await readHaState(getLocalShell(context));
-  if (resources.some(({ sid, requested }) => sid === change.sid && requested === 'ignored'))
-    await requestHaServiceStateChange(getLocalShell(context), change.sid, change.requested ?? 'started');
+  if (resources.some(({ sid, requested }) => sid === ha.sid && requested === 'ignored'))
+    await requestHaServiceStateChange(getLocalShell(context), ha.sid, ha.requested);
 }

@@ -13,15 +13,15 @@ import { getHostShell, type RunContext } from '../../../engine/context/run-conte
 import type { MachineStepHandler, StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { minPoolFreeBytes } from '../../../gates/storage/pool-fault.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatRevertCommand, type StoppedGuestChange } from '../../../model/run/temporary-change.ts';
-import { formatDuration, formatList, mib } from '../../../model/text/format.ts';
-import { posixQuote } from '../../../model/text/posix-quote.ts';
-import { cmd, joinText, rich } from '../../../model/text/rich-text.ts';
+import { formatDuration, mib } from '../../../model/text/format.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { findGuestChange } from '../../pve/guest-decisions/guest-state.ts';
@@ -29,18 +29,14 @@ import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
 import type { UnfinishedRestore } from '../../../model/guests/guest-restore.ts';
 import type { PossibleRestore } from '../restore/assess-restore.ts';
 import { parseRestoreConfig } from '../clients/config-text.ts';
-import { failedWriteQuery, findRestoreFailureCause, restoreJobArgv } from '../clients/guest-restore.ts';
+import { findRestoreFailureCause, restoreJobArgv } from '../clients/guest-restore.ts';
+import { deleteSnapshotArgv, guestSnapshotsQuery } from '../clients/guest-snapshots.ts';
+import { CopyTracker } from '../copies/copy-tracker.ts';
 import { finishGuestJob } from '../copies/own-snapshots.ts';
 import { getStepStartMs, hasStartedDuringStep, isGuestStopped, locateStepGuest } from '../guest-tasks/guest-jobs.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
-import {
-  adoptRestoredVolumes,
-  copyPresentFiles,
-  deleteOtherState,
-  installNextFiles,
-  listOwnedVolumes,
-  type RestoreSite,
-} from '../restore/restore-files.ts';
+import { describeEarlierRestore, endRestore, type RestoreToEnd } from '../restore/end-restore.ts';
+import { copyPresentFiles, listOwnedVolumes, type RestoreSite } from '../restore/restore-files.ts';
 import { findFillingStorage } from '../restore/restore-storages.ts';
 import { assertGuestOutsideHa } from './ha-steps.ts';
 import { assertRollbackAllowed, createRollbackRefusal } from './rollback-facts.ts';
@@ -68,7 +64,8 @@ export function withRestore(rollBack: MachineStepHandler): MachineStepHandler {
     dependencies: async (step, memo, context) =>
       findRestore(step, context) === undefined ? ((await rollBack.dependencies?.(step, memo, context)) ?? []) : [],
     run: async (step, memo, context) => {
-      if (findRestore(step, context) === undefined) await (isRestore(context) ? located : rollBack).run(step, memo, context);
+      if (findRestore(step, context) === undefined && !isResumed(context))
+        await (isRestore(context) ? located : rollBack).run(step, memo, context);
     },
     probe: (step, memo, context) => {
       const begun = findRestore(step, context);
@@ -102,7 +99,7 @@ function getArchive(context: RunContext): string {
 async function beginRestore(step: MachineStep, context: RunContext): Promise<void> {
   const { hostShell } = getShellOnNodeHostingGuest(step, context);
   const guest = locateStepGuest(step, context);
-  const [archive, unit] = [getArchive(context), restoreUnitName(guest.vmid, context.state().run)];
+  const [archive, unit] = [getArchive(context), getUnit(step, context)];
   await assertGuestOutsideHa(step, context);
   assertRollbackAllowed(step, context);
   const { restore, archived, present } = await wrapQueryErrorAsStepNotStarted(prepareRestore(step, unit, context));
@@ -119,7 +116,7 @@ async function prepareRestore(
 ): Promise<PossibleRestore & { readonly restore: UnfinishedRestore }> {
   const [{ hostShell }, guest] = [getShellOnNodeHostingGuest(step, context), locateStepGuest(step, context)];
   const possible = await assertRestorePossible(step, context);
-  const { replaced, archived } = possible;
+  const { replaced, archived, deletedSnapshots } = possible;
   const cloudInit = parseRestoreConfig(guest.kind, archived).volumes.filter(({ use }) => use === 'cloud-init');
   const storages = [...new Set([...replaced, ...cloudInit].flatMap(({ storage }) => storage ?? []))];
   const earlierVolumes = await listOwnedVolumes(hostShell, guest, storages);
@@ -129,55 +126,66 @@ async function prepareRestore(
   if (await hasStartedDuringStep(step, context)) throw createRollbackRefusal(step, 'it has been started again', context);
   // A rollback to a snapshot cuts the power of a guest that has not shut down, too.
   if (isRunning) await finishGuestJob({ hostShell, guest }, context, guestStopArgv(guest));
-  return { ...possible, restore: { unit, replaced, storages, earlierVolumes } };
+  if (deletedSnapshots.length === 0) return { ...possible, restore: { unit, replaced, storages, earlierVolumes } };
+  await deleteOwnSnapshots(step, deletedSnapshots, context);
+  return prepareRestore(step, unit, context);
+}
+
+/** A volume that has snapshots cannot be deleted on every storage, so they go first. */
+async function deleteOwnSnapshots(step: MachineStep, names: readonly string[], context: RunContext): Promise<void> {
+  const [target, tracker] = [getShellOnNodeHostingGuest(step, context), await CopyTracker.open(step.node, context)];
+  for (const name of [...names].reverse()) {
+    const copy = tracker.list().find((one) => one.name === name);
+    if (copy !== undefined) await tracker.record(copy, 'deleting');
+    const job = await finishGuestJob(target, context, deleteSnapshotArgv(target.guest, name));
+    if ((await runQuery(target.hostShell, guestSnapshotsQuery(target.guest))).includes(name))
+      throw createRollbackRefusal(
+        step,
+        `its snapshot ${name} could not be deleted${job.kind === 'failed' ? `: ${job.cause}` : ''}`,
+        context,
+      );
+    if (copy !== undefined) await tracker.record(copy, 'gone');
+  }
 }
 
 async function probeRestore(step: MachineStep, begun: BegunRestore, context: RunContext): Promise<StepProbeResult> {
   const { hostShell, guest, restore, change } = begun;
   const job = await pollSystemdJob(hostShell, restore.unit, context);
   if (job.kind === 'working') return watchRestore(step, begun, context);
-  if (job.kind === 'succeeded') {
-    const doubt = await findLostWrites(step, begun, context);
-    if (doubt === undefined) await adoptRestoredVolumes(begun, getArchive(context));
-    else noteFailure(step, doubt, context);
-  }
-  const end = await installNextFiles(begun);
-  if (end.state === 'foreign')
+  const site = { ...begun, title: step.node, archive: getArchive(context), ...(await describeOrigin(step, begun, context)) };
+  const { state, doubt } = await endRestore(site, job, context);
+  if (doubt !== undefined) noteFailure(step, doubt, context);
+  if (state === 'foreign')
     throw new PauseError('check.blocked', {
       headline: `the restore of ${step.node} was not completed, and none of its disks was deleted`,
       evidence: 'somebody else has unlocked, moved or replaced the guest meanwhile',
       advice: rich`if VMID ${guest.vmid} is still this guest and is on ${guest.node}, stop it, and then ${formatRevertCommand(change)}`,
     });
-  const remaining = await deleteOtherState(begun, end);
-  if (remaining.length > 0)
-    await context.record({
-      type: 'warned',
-      subject: step.node,
-      headline: `the guest does not use ${formatList(remaining)}, which could not be deleted after its restore`,
-      advice: rich`on ${guest.node}: ${joinText(
-        remaining.map((volume) => cmd`pvesm free ${posixQuote(volume)}`),
-        '; ',
-      )}`,
-    });
   const { rollbackTo: _archive, restore: _restore, ...stopped } = change;
-  await context.record({ type: 'change.made', change: end.state === 'restored' ? { ...stopped, isRestored: true } : stopped });
+  await context.record({ type: 'change.made', change: state === 'restored' ? { ...stopped, isRestored: true } : stopped });
   return conclude(step, hostShell, job, context);
+}
+
+async function describeOrigin(step: MachineStep, site: RestoreSite, context: RunContext): Promise<Pick<RestoreToEnd, 'ageMs' | 'earlier'>> {
+  const ageMs = getStepAgeMs(step, context);
+  if (!isResumed(context)) return { ageMs };
+  const record = await readRecordBeforeRun(step.node, context);
+  if (record?.unfinishedRollback === undefined) return { ageMs, earlier: { isSaved: false } };
+  return describeEarlierRestore(record, record.unfinishedRollback, site, context);
+}
+
+/** Such a run only ends the restore of an earlier one. It has saved nothing, so it begins none. */
+function isResumed(context: RunContext): boolean {
+  return context.state().guestRollback?.resumes !== undefined;
+}
+
+function getUnit({ guest }: MachineStep, context: RunContext): string {
+  const { guestRollback, run } = context.state();
+  return restoreUnitName(guest?.vmid ?? 0, guestRollback?.resumes ?? run);
 }
 
 function noteFailure({ id }: MachineStep, why: string, { perRun }: RunContext): void {
   (perRun.restoreFailures ??= new Map()).set(id, why);
-}
-
-/** `pct restore` succeeds even if its storage fills up, because the writes to its new file system fail only after tar has ended. */
-async function findLostWrites(
-  step: MachineStep,
-  { hostShell, guest, restore }: BegunRestore,
-  context: RunContext,
-): Promise<string | undefined> {
-  const full = await findFillingStorage(guest.node, restore.replaced, minPoolFreeBytes, context.getClusterState(), hostShell.shell);
-  if (full !== undefined) return `storage ${full} on ${guest.node} has filled up, so the restored disks may be incomplete`;
-  const failedWrite = await runQuery(hostShell, failedWriteQuery(getStepAgeMs(step, context) / 1000));
-  return failedWrite && `the kernel of ${guest.node} has logged "${failedWrite}", so the restored disks may be incomplete`;
 }
 
 function getStepAgeMs(step: MachineStep, context: RunContext): number {
@@ -186,8 +194,8 @@ function getStepAgeMs(step: MachineStep, context: RunContext): number {
 
 /** No restore is under way, so the guest has one of its two states. */
 async function probeStoppedGuest(step: MachineStep, context: RunContext): Promise<StepProbeResult> {
-  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
-  return conclude(step, hostShell, await readSystemdJobState(hostShell, restoreUnitName(guest.vmid, context.state().run)), context);
+  const { hostShell } = getShellOnNodeHostingGuest(step, context);
+  return conclude(step, hostShell, await readSystemdJobState(hostShell, getUnit(step, context)), context);
 }
 
 /** The unit stays until the journal has the outcome, because it is the only proof that the new volumes are complete. */
@@ -197,10 +205,11 @@ async function conclude(
   job: SystemdJobState,
   context: RunContext,
 ): Promise<StepProbeResult> {
-  const unit = restoreUnitName(step.guest?.vmid ?? 0, context.state().run);
+  const unit = getUnit(step, context);
   if (job.kind === 'succeeded' || job.kind === 'failed') await removeSystemdJob(hostShell, unit, job.kind);
   if (findStoppedChange(step, context)?.isRestored === true) return { yes: true, detail: getArchive(context) };
-  const why = context.perRun.restoreFailures?.get(step.id) ?? explainFailure(job);
+  const why =
+    context.perRun.restoreFailures?.get(step.id) ?? explainFailure(job) ?? (isResumed(context) ? 'the restore was interrupted' : undefined);
   if (why === undefined) return { yes: false, evidence: 'the restore has not run to its end', again: true };
   throw new PauseError('rejoin.deadline', {
     headline: `${step.node} could not be restored, and keeps its present disks and settings`,

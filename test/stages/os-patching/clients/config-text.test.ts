@@ -4,6 +4,7 @@ import { SeededRandom } from '../../../../sim/runtime/random.ts';
 import {
   buildRestoredConfig,
   listArchivedKeys,
+  listRevertedKeys,
   mentionsVolume,
   parseRestoreConfig,
 } from '../../../../src/stages/os-patching/clients/config-text.ts';
@@ -129,11 +130,14 @@ test('tells a volume from one whose name begins alike', () => {
 test('loses no volume and no setting, whichever lines the two configurations have', () => {
   const random = new SeededRandom(7).stream('configs');
   const isVolume = (line: string): boolean => /^(mp|unused)\d/.test(line);
+  const isNote = (line: string): boolean => line.startsWith('#');
   const optional = [
     ...container.filter((line) => !/^(rootfs|mp1)/.test(line)),
     'mp10: /srv,mp=/srv',
     'unused3: thin:vm-108-disk-9',
     'future-key: a=b',
+    '#a second note',
+    'env: A=1\u2028[b]\u2029[c]\r[d]',
   ];
   const fixed = container.filter((line) => /^(rootfs|mp1:)/.test(line));
   for (let round = 0; round < 300; round++) {
@@ -143,11 +147,26 @@ test('loses no volume and no setting, whichever lines the two configurations hav
     const replaced = ['mp1: tank:subvol-108-disk-2,mp=/srv/db,backup=1,size=2G', 'rootfs: thin:vm-108-disk-1,size=8G'];
     assert.deepEqual(
       lines.filter((line) => !isVolume(line) && !replaced.includes(line)),
-      then.filter((line) => !isVolume(line)),
+      [...now.filter(isNote), ...then.filter((line) => !isVolume(line) && !isNote(line))],
     );
     assert.deepEqual(
       lines.filter((line) => isVolume(line) || replaced.includes(line)).sort(),
       [...now.filter(isVolume), ...replaced].sort(),
     );
   }
+});
+
+test('lists the keys of what a restore changes, with the pending changes that it drops', () => {
+  const present = toText(
+    '#other notes',
+    ...container.map((line) => line.replace('size=8G', 'size=16G').replace('/mnt/media', '/mnt/films').replace('g 0 100000', 'g 0 200000')),
+    'parent: old',
+    'tags: media',
+    '[pve:pending]',
+    'delete: dev0,!onboot',
+    'features: nesting=1',
+  );
+  const [archived, replaced] = [toText(...container), ['rootfs', 'mp1']];
+  assert.deepEqual(listRevertedKeys({ archived, present }, replaced), ['dev0', 'features', 'lxc.idmap', 'onboot', 'rootfs', 'tags']);
+  assert.deepEqual(listRevertedKeys({ archived: archivedVm, present: toText(...vm).replace('11111111-', '0-') }, ['scsi0']), []);
 });

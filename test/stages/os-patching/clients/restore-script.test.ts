@@ -7,18 +7,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { findRestoreFailureCause, restoreJobArgv, restoreScript } from '../../../../src/stages/os-patching/clients/guest-restore.ts';
+import { volumeRootsScript } from '../../../../src/stages/os-patching/clients/volume-roots.ts';
 
 const present = 'hostname: films\nrootfs: thin:vm-108-disk-0,size=8G\n';
 
 /** @param command - A script that gets the configuration file and the lock file. */
-async function runScript(context: TestContext, command: string, config = present) {
+async function runScript(context: TestContext, command: string, config = present, roots = '') {
   const root = mkdtempSync(join(tmpdir(), 'proxroll-restore-test-'));
   context.after(() => rmSync(root, { recursive: true }));
   const [path, copy, lock] = [join(root, '108.conf'), join(root, 'copy.conf'), join(root, 'locks', 'pve-migrate-108')];
   writeFileSync(path, config);
   writeFileSync(copy, present);
   writeFileSync(join(root, 'sync'), '#!/bin/sh\necho synced\n', { mode: 0o755 });
-  const argv = ['-c', restoreScript, 'restore', path, copy, lock, 'memory: 128', 'sh', '-c', command, 'pct', path, lock];
+  const argv = ['-c', restoreScript, 'restore', path, copy, lock, 'memory: 128', roots, 'sh', '-c', command, 'pct', path, lock];
   const child = spawn('sh', argv, { env: { PATH: `${root}:${process.env['PATH']}` }, detached: true });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data: Buffer) => (output += data.toString()));
@@ -29,6 +30,12 @@ async function runScript(context: TestContext, command: string, config = present
 test('hides the disks from the restore, holds the lock of replication, and syncs before it succeeds', async (context) => {
   const { exitCode, output } = await runScript(context, 'cat "$1"; flock -n "$2" true || echo held');
   assert.deepEqual([exitCode, output], [0, 'memory: 128\nheld\nsynced\n']);
+});
+
+test('succeeds only if the roots of the volumes have been set after the restore', async (context) => {
+  const passed = await runScript(context, 'echo restored', present, 'print "@ARGV\\n"');
+  assert.deepEqual([passed.exitCode, passed.output], [0, 'restored\necho restored pct\nsynced\n']);
+  assert.deepEqual(await runScript(context, 'true', present, 'exit 2'), { exitCode: 1, output: '', config: 'memory: 128\n' });
 });
 
 test('leaves a guest alone that has been locked since its copy was made', async (context) => {
@@ -62,6 +69,7 @@ test('asks pct for each volume of the backup on its own storage, and for nothing
       '/etc/pve/priv/proxroll-restore-108.conf',
       '/var/lock/pve-manager/pve-migrate-108',
       'memory: 128',
+      volumeRootsScript,
     ],
     ...'pct restore 108 usb:backup/a.tar.zst --mp1 tank:1.5,mp=/srv/db,backup=1 --rootfs thin:8,acl=1 --force 1 --lock create --onboot 0'.split(
       ' ',
@@ -73,6 +81,7 @@ test('shows a VM its cloud-init drive, whose name the restore needs', () => {
   const archived = 'ide2: thin:vm-120-cloudinit,media=cdrom\nscsi0: thin:vm-120-disk-0,size=8G\n';
   assert.deepEqual(restoreJobArgv({ kind: 'qemu', vmid: 120, node: 'pve1' }, 'usb:backup/a.vma', archived).slice(7), [
     'ide2: thin:vm-120-cloudinit,media=cdrom',
+    '',
     ...'qm create 120 --archive usb:backup/a.vma --force 1 --lock create --onboot 0'.split(' '),
   ]);
 });

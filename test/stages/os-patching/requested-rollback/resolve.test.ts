@@ -206,7 +206,7 @@ async function createBackedUpGuest(existing: readonly number[], record: Partial<
   });
   const copies: readonly GuestCopy[] = [
     ...[1, 2, 3].map(buildCopy),
-    { ...buildCopy(4), retention: { reason: 'saved-state', untilMs: getNightMs(9) } },
+    { ...buildCopy(4), retention: { reason: 'saved-state' } },
     { run: getRun(5), atMs: getNightMs(5), name: 'proxroll-deleted', state: 'kept' },
   ];
   const turn = await createUpdatedGuest({ nights: ['no snapshot', 'no snapshot', 'no snapshot'], record: { copies, ...record } });

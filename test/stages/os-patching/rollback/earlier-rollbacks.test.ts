@@ -24,6 +24,7 @@ const title = 'vm 120 (shop)';
 const stopped = buildStoppedChange({ kind: 'qemu', vmid: 120, title, node: 'pve2' });
 const begun = { ...stopped, rollbackTo: snapshot };
 const withMissingDisk = { ...begun, missingDisks: ['pve/vm-120-disk-0'] };
+const request = { title, stage: 'guests', guest: { kind: 'qemu', vmid: 120 }, snapshot, snapshotAtMs: 0, runs: [], updates: [] } as const;
 const otherGuest = {
   ...buildStoppedChange({ kind: 'qemu', vmid: 121, title: 'vm 121', node: 'pve2' }),
   missingDisks: ['pve/vm-121-disk-0'],
@@ -33,13 +34,15 @@ interface Situation extends StoredGuestOptions {
   /** What the earlier run has left. With `none`, the guest has no open problem. */
   readonly changes?: (turn: GuestTurn) => readonly TemporaryChange[] | 'none';
   readonly hasDisk?: boolean;
+  /** By default, a person has asked for the rollback with `--no-save`. */
+  readonly lacksSave?: true;
   /** Further fields of the plan's reason for skipping the guest. */
   readonly skip?: object | 'no plan';
   readonly prepare?: (turn: GuestTurn) => unknown;
 }
 
 /** By default, the earlier run has left the guest stopped and locked, and without its disk. */
-async function complete({ changes = () => [withMissingDisk], hasDisk = false, skip = {}, prepare, ...options }: Situation = {}) {
+async function complete({ changes = () => [withMissingDisk], hasDisk = false, lacksSave, skip = {}, prepare, ...options }: Situation = {}) {
   const turn = await createStoredGuest({ kind: 'qemu', guestYaml: 'status: stopped', ...options });
   const { harness, guest } = turn;
   const { store, clock } = harness.runtime.ports;
@@ -58,9 +61,11 @@ async function complete({ changes = () => [withMissingDisk], hasDisk = false, sk
       version: 'test',
       cluster: 'prod',
       only: [],
+      ...(lacksSave ? {} : { guestRollback: { ...request, skipsSave: true as const } }),
     } as const;
     const journal = await harness.drive(Journal.begin(store, clock, began));
     for (const change of left) await harness.drive(journal.record({ type: 'change.made', change }));
+    await harness.drive(journal.record({ type: 'run.finished', patched: [], left: [] }));
     const unverified = ['20260226-0400-0001', '20260227-0400-0001', earlierRun].map((run) => ({
       ...buildUnverifiedTurn('broken'),
       title,
@@ -96,6 +101,15 @@ for (const [what, situation] of [
 test('repeats a rollback whose disk an earlier attempt has recreated', async () => {
   const { guest, warnings } = await complete({ hasDisk: true, changes: () => [otherGuest, withMissingDisk] });
   assert.deepEqual([guest.up, warnings], [true, [`its rollback to ${snapshot} did not finish; repeating it | `]]);
+});
+
+test('resets no disk of a guest that was not saved', async () => {
+  const { harness, warnings } = await complete({ lacksSave: true });
+  assert.deepEqual(harness.changingCommands, []);
+  assert.match(
+    warnings.join(),
+    /^its unfinished rollback was not completed, because nothing has saved its present state \| on pve2: lvcreate/,
+  );
 });
 
 const leftAlone: readonly (readonly [string, Situation])[] = [
