@@ -42,7 +42,8 @@ export function checkBackupsKept(history: RunHistory): string | undefined {
     const mayGoFirst =
       wasRoomShort ||
       world.storages.find(removed.storage)?.maxProtectedBackups !== undefined ||
-      (world.guests.find(vmid)?.snapshots.length ?? 0) > 0;
+      (world.guests.find(vmid)?.snapshots.length ?? 0) > 0 ||
+      world.log.commands.some((one) => one.action === 'snapshot' && one.vmid === vmid && one.atMs > removed.atMs && one.at <= index);
     return !mayGoFirst && isLastBefore(Number.POSITIVE_INFINITY) && turns.some(({ atMs }) => atMs >= removed.atMs)
       ? `${volid} was ${how} although the guest has no newer backup`
       : undefined;
@@ -102,7 +103,7 @@ function changesSoftware({ action }: TimedWorldCommand): boolean {
 /** The steps between the check of a backup and the guest's first change may wait this long, for example for a lock of apt. */
 const ageToleranceMs = 3_600_000;
 
-/** Before its first change in a run, a guest with `backup` has a snapshot, or a complete and recent backup on that storage. */
+/** Before its first change in a run, a guest with `backup` has a snapshot, or a complete and recent backup that the run has made on that storage. */
 export function checkBackedUpBeforeChange(history: RunHistory): string | undefined {
   const { world, journal } = history;
   const { commands } = world.log;
@@ -118,10 +119,16 @@ export function checkBackedUpBeforeChange(history: RunHistory): string | undefin
     const times = world.backups
       .listAt(command.at)
       .filter(
-        (backup) => backup.vmid === guest.vmid && backup.storage === storage && backup.bytes !== undefined && backup.isOfDestroyed !== true,
+        (backup) =>
+          backup.vmid === guest.vmid &&
+          backup.storage === storage &&
+          backup.bytes !== undefined &&
+          backup.owner === 'proxroll' &&
+          backup.atMs >= beganAtMs &&
+          !isSave(backup),
       )
       .map(({ atMs }) => atMs);
-    if (times.length === 0) return `${describeCommand(command)} without a snapshot or a backup on ${storage}`;
+    if (times.length === 0) return `${describeCommand(command)} without a snapshot or a backup of the run on ${storage}`;
     const ageMs = command.atMs - Math.max(...times);
     if (ageMs > readRecentBackupAgeMs(config) + ageToleranceMs)
       return `${describeCommand(command)} although its newest backup on ${storage} was ${formatDuration(ageMs)} old`;

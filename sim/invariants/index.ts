@@ -107,7 +107,11 @@ export const invariants: readonly Invariant[] = [
   { number: 32, name: 'silences expire soon and end with the run', findViolation: checkNoSilenceLeft },
   { number: 33, name: 'no guest migrates to an older release', findViolation: checkNoMoveToOlderRelease },
   { number: 78, name: "no backup of the user's and no save is lost, and none is restored unasked", findViolation: checkBackupsKept },
-  { number: 79, name: 'a guest with a backup storage has a snapshot or a recent backup', findViolation: checkBackedUpBeforeChange },
+  {
+    number: 79,
+    name: 'a guest with a backup storage has a snapshot or a recent backup from this run',
+    findViolation: checkBackedUpBeforeChange,
+  },
   { number: 80, name: 'a backup of the run leaves no lock', findViolation: checkNoBackupLockLeft },
   { number: 81, name: 'no backup job fails or is skipped because of the run', findViolation: checkBackupJobsGoFirst },
   { number: 74, name: 'no guest is sent to a node whose versions refuse it', findViolation: checkNoMoveToOlderVersion },

@@ -52,18 +52,19 @@ function withCommandBeforeBackup(buildArgv: (volume: string) => Argv): (real: Po
   };
 }
 
-/** Every listed backup seems to have just been made. */
-function withFreshBackups(real: Ports): Ports {
-  return withRewrittenOutput(real, (_command, { stdout }) =>
-    stdout.replaceAll(/"ctime":\d+/g, `"ctime":${Math.floor(real.clock.now() / 1000)}`),
-  );
-}
-
-function withInventedBackup(real: Ports): Ports {
-  const row = () => ({ volid: 'nas:backup/ct/201/now', subtype: 'lxc', vmid: 201, ctime: Math.floor(real.clock.now() / 1000), size: 4096 });
-  return withRewrittenOutput(real, ({ argv }, { stdout }) =>
-    argv.includes('/nodes/pve2/storage/nas/content') ? JSON.stringify([row()]) : stdout,
-  );
+/** vzdump never runs, and the user's newest backup is listed with the notes and the time of the one that was asked for. */
+function withBackupOfUser(real: Ports): Ports {
+  let notes: string | undefined;
+  return withShell(real, async (host, command, inner) => {
+    const { argv } = command;
+    if (argv.includes('vzdump')) {
+      notes = argv[argv.indexOf('--notes-template') + 1];
+      return { exitCode: 0, stdout: '', stderr: '', tookMs: 0 };
+    }
+    const result = await inner.run(host, command);
+    const forged = `"notes":${JSON.stringify(notes)},"protected":1,"ctime":${Math.floor(real.clock.now() / 1000)}`;
+    return notes === undefined ? result : { ...result, stdout: result.stdout.replace(/"ctime":\d+/, forged) };
+  });
 }
 
 function withoutBackupLocks(real: Ports): Ports {
@@ -109,12 +110,11 @@ export const plantedBackupBugs: readonly PlantedBug[] = [
     ports: (real) =>
       withRewrittenOutput(real, (_command, { stdout }) => stdout.replace('"vmid":201,"volid":"thin:vm-201-disk-0"', '"volid":""')),
   },
-  { invariant: 79, bug: 'an old backup is taken for a recent one', scenario, ports: withFreshBackups },
   {
     invariant: 79,
-    bug: 'a guest is patched although its storage lists no backup',
-    scenario: buildScenario({ age: '3d, deleted: true' }),
-    ports: withInventedBackup,
+    bug: "the user's recent backup is taken for the run's own",
+    scenario: buildScenario({ age: '2h' }),
+    ports: withBackupOfUser,
   },
   {
     invariant: 80,

@@ -163,7 +163,7 @@ config: { guests: { patch: { 120: { name: orders } } } }`,
     bug: "the deletion of a snapshot removes the guest's volume too",
     scenario: `world: three-nodes\ndue: []\nstorages: { thin: { type: lvmthin } }
 guests: { 120: { kind: lxc, name: shop, on: pve2, storage: thin, inside: { pending: [{ name: nginx, from: '1', to: '2' }] } } }
-config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }`,
+config: { keep_snapshot_days: 0, guests: { patch: { 120: { name: shop, snapshot: true } } } }`,
     ports: withStrayCommand({ before: /delsnapshot 120/, on: 'pve2', argv: ['lvremove', '-f', 'pve/vm-120-disk-0'] }),
   },
   {
@@ -172,9 +172,12 @@ config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }`,
     scenario: `world: three-nodes\ndue: []\nstorages: { thin: { type: lvmthin } }\nnodes: { pve2: { thin-threshold: 80 } }
 guests: { 120: { kind: lxc, name: shop, on: pve2, storage: thin, inside: { pending: [{ name: nginx, from: '1', to: '2' }], failing: [nginx] } } }
 config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }
-do: [{ when: apt upgrade begins in guest 120, storage: thin, on: pve2, used-percent: 82 }]`,
+do: [{ when: guests/ct 120 (shop)/save-state done, storage: thin, on: pve2, used-percent: 82 }]`,
+    // A rollback that arrives within seconds of the change is excused.
     ports: (real) =>
-      withRewrittenOutput(real, (_command, { stdout }) => stdout.replace('autoextend_threshold=80', 'autoextend_threshold=100')),
+      withRewrittenOutput(withDelayBefore(/pct rollback/, 15_000)(real), (_command, { stdout }) =>
+        stdout.replace('autoextend_threshold=80', 'autoextend_threshold=100'),
+      ),
   },
   {
     invariant: 23,
@@ -330,7 +333,7 @@ config: { timer: approved-plans, guests: { patch: { app: { snapshot: true } } } 
 due: []
 approved: shown
 guests: { 120: { kind: lxc, name: web, on: pve2, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } } }
-config: { guests: { patch: { 120: web } } }`,
+config: { guests: { patch: { 120: { name: web, snapshot: false } } } }`,
     ports: withStrayCommand({ before: /systemd-run.*--download-only/, on: 'pve2', argv: ['pct', 'shutdown', '120'] }),
   },
   {

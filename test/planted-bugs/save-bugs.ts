@@ -8,6 +8,7 @@ interface ScenarioParts {
   readonly storage?: string;
   readonly services?: string;
   readonly patch?: string;
+  readonly mount?: string;
   readonly rest?: string;
 }
 
@@ -15,15 +16,16 @@ function buildScenario({
   storage = 'thin',
   services = 'nginx.service',
   patch = '120: { name: shop, snapshot: true, update: update-shop }',
+  mount = '',
   rest = '',
 }: ScenarioParts = {}): string {
   return `world: empty
 nodes: { pve1: {} }
 storages: { thin: { type: lvmthin, content: rootdir }, tank: { type: zfspool, content: rootdir } }
 guests:
-  120: { kind: lxc, name: shop, on: pve1, storage: ${storage}, inside: { services: [${services}], update-command: { breaks: [nginx.service] } } }
-config: { guests: { patch: { ${patch} } } }
-${rest}`;
+  120: { kind: lxc, name: shop, on: pve1, storage: ${storage}, config: { ${mount} }, inside: { services: [${services}], update-command: { breaks: [nginx.service] } } }
+${rest}
+config: { guests: { patch: { ${patch} } } }`;
 }
 
 /**
@@ -46,6 +48,15 @@ function withCommandBefore(pattern: RegExp, buildArgv: (snapshot: string) => Arg
   };
 }
 
+const sharedScenario = buildScenario({
+  mount: "mp0: 'thin:vm-120-disk-1,mp=/data,size=4G'",
+  rest: "  121: { kind: lxc, name: sorter, on: pve1, storage: thin, config: { mp1: 'thin:vm-120-disk-1,mp=/in,size=4G' } }",
+});
+
+function withoutLines(pattern: RegExp): (real: Ports) => Ports {
+  return (real) => withRewrittenOutput(real, (_command, { stdout }) => stdout.replaceAll(pattern, ''));
+}
+
 export const plantedSaveBugs: readonly PlantedBug[] = [
   {
     invariant: 95,
@@ -65,6 +76,19 @@ export const plantedSaveBugs: readonly PlantedBug[] = [
     scenario: buildScenario({ storage: 'tank' }),
     ports: withCommandBefore(/pct shutdown/, (snapshot) => ['pct', 'rollback', '120', snapshot]),
   },
+  {
+    invariant: 95,
+    bug: 'the save on ZFS overlooks a volume',
+    scenario: buildScenario({ storage: 'tank', mount: "mp0: 'tank:subvol-120-disk-1,mp=/data,size=4G'" }),
+    ports: withoutLines(/^.*mp0: .*\n/gm),
+  },
+  {
+    invariant: 95,
+    bug: 'another container writes to a shared volume during its rollback',
+    scenario: sharedScenario,
+    ports: withoutLines(/^.*mp1: .*\n/gm),
+  },
+  { invariant: 96, bug: 'a shared volume is overlooked', scenario: sharedScenario, ports: withoutLines(/^.*mp1: .*\n/gm) },
   {
     invariant: 96,
     bug: 'a database server is overlooked',

@@ -17,6 +17,6 @@ config: { guests: { patch: ${patch} } }`,
 
 export const plantedSelectorBugs: readonly PlantedBug[] = [
   overlookPools('a guest is patched although its pool is excluded', '{ type:ct: true, pool:lab: false }'),
-  overlookPools('a guest lacks the snapshot of its pool', '{ type:ct: true, pool:lab: { snapshot: true } }'),
+  overlookPools('a guest lacks the snapshot of its pool', '{ type:ct: { snapshot: false }, pool:lab: { snapshot: true } }'),
   overlookPools('a guest gets a snapshot that its pool turns off', '{ type:ct: { snapshot: true }, pool:lab: { snapshot: false } }'),
 ];

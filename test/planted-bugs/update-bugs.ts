@@ -120,7 +120,7 @@ due: []
 guests:
   120: { kind: lxc, name: db1, on: pve3, inside: ${brokenDatabase} }
   121: { kind: lxc, name: db2, on: pve3, inside: ${brokenDatabase} }
-config: { guests: { patch: { 120: { name: db1, reboot: always }, 121: { name: db2, reboot: always } } } }`,
+config: { guests: { patch: { 120: { name: db1, snapshot: false, reboot: always }, 121: { name: db2, snapshot: false, reboot: always } } } }`,
     ports: (real) => {
       const misread = withMisread(/1\.77\.1/g, '1.76.1')(real).shell;
       const choose = ({ through }: Host): Shell => (through?.vmid === 121 ? misread : real.shell);
