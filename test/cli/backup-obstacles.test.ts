@@ -39,7 +39,7 @@ test('the plan warns if the backups fit only one by one', async () => {
   assert.match(await readText(await makeProgram([large, large], withFree(10)), 'plan'), warning);
   assert.doesNotMatch(await readText(await makeProgram([large, large], withFree(15)), 'plan'), warning);
   const backedUp = { ...large, backup: { storage: 'usb', ageMs: hourMs } };
-  assert.doesNotMatch(await readText(await makeProgram([large, backedUp], withFree(10)), 'plan'), warning);
+  assert.match(await readText(await makeProgram([large, backedUp], withFree(10)), 'plan'), warning);
 });
 
 test('a storage that fills up during the run skips its guests, and stops no other guest', async () => {

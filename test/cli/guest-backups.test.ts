@@ -52,10 +52,10 @@ test('only a guest without a snapshot is backed up, and the retention of the sto
   );
 });
 
-test('a recent backup on that storage counts', async () => {
+test("the owner's recent backup on that storage does not count", async () => {
   const program = await makeProgram('{ snapshot: true, backup: usb }', { backup: { storage: 'usb' } });
   assert.equal(await program.runs(), 0, program.log);
-  assert.deepEqual(listActions(program), ['upgrade']);
+  assert.deepEqual(listActions(program), ['backup', 'upgrade']);
 });
 
 test('a guest with nothing to install gets no backup', async () => {
@@ -118,7 +118,7 @@ test('a failed guest gets the command that restores it, and keeps that backup wh
 });
 
 test('the plan announces the freeze of a container whose volume has no snapshots', async () => {
-  const program = await makeProgram('{ backup: usb }', { storage: 'local', config: {} });
+  const program = await makeProgram('{ snapshot: false, backup: usb }', { storage: 'local', config: {} });
   const { interruptions } = JSON.parse((await program.calls(['plan', '--json'])).out) as {
     interruptions: { vmid: number; effect: string }[];
   };

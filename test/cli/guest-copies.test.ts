@@ -11,12 +11,12 @@ const dayMs = 86_400_000;
 const media: GuestSpec = { kind: 'lxc', name: 'media', on: 'pve1', storage: 'zfs', backup: 'none', inside: { services: ['web.service'] } };
 const [works, fails, declines] = [0, 1, 75];
 
-async function createSite(setting = 'backup: usb', usb: StorageSpec = {}, guest: Partial<GuestSpec> = {}, more = '') {
+async function createSite(setting = 'snapshot: false, backup: usb', usb: StorageSpec = {}, guest: Partial<GuestSpec> = {}, more = '') {
   const storages = { zfs: { type: 'zfspool', content: 'rootdir' }, usb: { type: 'dir', content: 'backup', ...usb } };
   const program = await SimulatedProgram.make({
     world: { nodes: { pve1: { pending: [] } }, storages, guests: { 121: { ...media, ...guest } } },
     ownNode: 'pve1',
-    config: `guests.patch: { type:ct: { ${setting}, update: update-app } }\n${more}`,
+    config: `guests.patch: { type:ct: { ${setting}, update: update-app } }\nkeep_snapshot_days: 0\n${more}`,
   });
   const { world, clock, disk } = program;
   const listOwn = (): readonly SimBackup[] => world.backups.all.filter(({ owner }) => owner === 'proxroll');
@@ -46,7 +46,7 @@ async function createSite(setting = 'backup: usb', usb: StorageSpec = {}, guest:
 
 for (const [setting, afterRecovery] of [
   ['snapshot: true', []],
-  ['backup: usb', [13]],
+  ['snapshot: false, backup: usb', [13]],
 ] as const) {
   test(`${setting} keeps the copy from before the first failure and the newest, until an update works`, async () => {
     const { run, listDays } = await createSite(setting, {}, {}, 'keep_runs: 2');
@@ -81,13 +81,13 @@ for (const [setting, afterRecovery] of [
 test('snapshots and backups count together', async () => {
   const { program, run, listDays } = await createSite('snapshot: true');
   await run(fails, fails);
-  program.config = program.config.replace('snapshot: true', 'backup: usb');
+  program.config = program.config.replace('snapshot: true', 'snapshot: false, backup: usb');
   assert.match(await run(fails), /snapshot proxroll-20260301\S+ from before its first failure stays too/);
   assert.deepEqual(listDays(), [1, 5]);
 });
 
 test("the user's weekly retention keeps each of their Saturdays", async () => {
-  const { program, world, run } = await createSite('backup: usb', {}, { backup: { storage: 'usb', ageMs: 26 * 3_600_000 } });
+  const { program, world, run } = await createSite('snapshot: false, backup: usb', {}, { backup: { storage: 'usb', ageMs: 26 * 3_600_000 } });
   for (let week = 0; week < 3; week++) {
     await run(works);
     await program.clock.pass(5 * dayMs);
@@ -101,7 +101,7 @@ test("the user's weekly retention keeps each of their Saturdays", async () => {
 });
 
 test('a backup that cannot be deleted is unprotected and reported, and no third one is made until it is gone', async () => {
-  const { program, world, run, listOwn, listDays, readProblem } = await createSite('backup: usb', { refusesDeletion: true });
+  const { program, world, run, listOwn, listDays, readProblem } = await createSite('snapshot: false, backup: usb', { refusesDeletion: true });
   assert.match(await run(works, works), /could not be deleted: permission check failed/);
   assert.match((await program.calls(['plan'])).out, /may get no snapshot or backup/);
   assert.match(await run(works), /was not started.*would pile up.*Datastore.Prune/);
@@ -129,14 +129,14 @@ test('a snapshot that cannot be deleted leaves no lock, and no further one is ta
 });
 
 test('with room for one protected backup, the last one goes first, unless it is from before a failure', async () => {
-  const { run, listDays } = await createSite('backup: usb', { maxProtectedBackups: 1 });
+  const { run, listDays } = await createSite('snapshot: false, backup: usb', { maxProtectedBackups: 1 });
   assert.match(await run(works, fails, fails), /pvesm set usb --max-protected-backups 4/);
   assert.deepEqual(listDays(), [3]);
 });
 
 test("the plan skips a guest whose user's backups take all protected places", async () => {
   const otherBackups = [{ storage: 'usb', ageMs: 9 * dayMs, protected: true }];
-  const { program } = await createSite('backup: usb', { maxProtectedBackups: 1 }, { otherBackups });
+  const { program } = await createSite('snapshot: false, backup: usb', { maxProtectedBackups: 1 }, { otherBackups });
   assert.match((await program.calls(['plan'])).out.replaceAll(/\s+/g, ' '), /allows the guest no further protected backup/);
 });
 
@@ -160,7 +160,7 @@ test('snapshot: keep leaves the newest snapshot of a failed update to the user',
 });
 
 test('a corrupt backup is deleted once there is a newer one', async () => {
-  const { run, listOwn, listDays } = await createSite('backup: usb', { type: 'pbs' });
+  const { run, listOwn, listDays } = await createSite('snapshot: false, backup: usb', { type: 'pbs' });
   await run(works);
   for (const backup of listOwn()) backup.isCorrupt = true;
   await run(works);
@@ -168,7 +168,7 @@ test('a corrupt backup is deleted once there is a newer one', async () => {
 });
 
 test('a recent backup that is corrupt does not count', async () => {
-  const { program, listOwn } = await createSite('backup: usb', { type: 'pbs' });
+  const { program, listOwn } = await createSite('snapshot: false, backup: usb', { type: 'pbs' });
   await program.runs();
   for (const backup of listOwn()) backup.isCorrupt = true;
   await program.runs();
@@ -179,7 +179,7 @@ test('a recent backup that is corrupt does not count', async () => {
 });
 
 test('a corrupt backup that 0.7.0 has recorded as gone is deleted', async () => {
-  const { run, listOwn, listDays, readProblem } = await createSite('backup: usb', { type: 'pbs' });
+  const { run, listOwn, listDays, readProblem } = await createSite('snapshot: false, backup: usb', { type: 'pbs' });
   await run(works);
   const first = listOwn()[0] ?? assert.fail('no backup');
   // That release did not see it in the storage's list.
