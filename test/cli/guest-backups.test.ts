@@ -43,7 +43,7 @@ test('if-possible patches a guest without a snapshot, and the plan says why', as
 test('only a guest without a snapshot is backed up, and the retention of the storage removes nothing', async () => {
   const old = { backup: { storage: 'usb', ageMs: 3 * dayMs } };
   const program = await makeProgram('{ snapshot: true, backup: usb }', old, { pruneBackups: 'keep-last=1' });
-  assert.match(await readText(program, 'plan'), /backup to usb first, .* not in the backup: mp0 \(\/srv\/films\)/);
+  assert.match(await readText(program, 'plan'), /backup to usb first not in the backup: mp0 \(\/srv\/films\)/);
   assert.equal(await program.runs(), 0, program.log);
   assert.deepEqual(listActions(program), ['backup', 'upgrade']);
   assert.deepEqual(
@@ -198,7 +198,7 @@ for (const [what, guest, restore] of [
   ],
 ] as const)
   test(`the restore of a ${what} to a new VMID returns each disk to its own storage`, async () => {
-    const program = await makeProgram('false, media: { backup: usb, update: update-app }', {
+    const program = await makeProgram('false, media: { snapshot: false, backup: usb, update: update-app }', {
       ...guest,
       inside: { updateCommand: { exitCode: 1 } },
     });

@@ -109,7 +109,7 @@ for (const [pending, staysOpen] of [
     assert.equal((await site.type('status --verbose')).includes('Open problem of ct 120'), staysOpen);
   });
 
-test("a reboot that a guest's saved state prevents needs only a wait, and the advice says so", async () => {
+test("a reboot that a guest's saved state prevents waits for its deletion, and the advice names the command", async () => {
   const schedules = 'schedules: { apps: { schedule: thu 03:00, stages: guests }, hosts: { schedule: sun 04:00, stages: nodes } }\n';
   const site = await TimerSite.make(`${schedules}guests: { policy: { all: migrate-with-disks }, patch: { all: { snapshot: true } } }\n`, {
     nodes,
@@ -118,10 +118,13 @@ test("a reboot that a guest's saved state prevents needs only a wait, and the ad
   });
   await site.fire('04-02 03:00');
   await site.fire('04-05 04:00');
-  assert.match(await site.type('status --verbose'), /next: wait until the snapshot that its rollback has saved expires after a week/);
+  assert.match(
+    await site.type('status --verbose'),
+    /next: delete what its rollbacks have saved, if you need nothing from it: proxroll saves 120 --delete/,
+  );
   await site.fire('04-09 03:00');
   await site.advanceTo('04-09 05:00');
-  await site.type('notify plan');
+  await site.type('saves 120 --delete --yes');
   await site.fire('04-12 04:00');
   assert.equal(site.program.world.node('pve2').runningKernel, '6.14.11-9-pve');
 });

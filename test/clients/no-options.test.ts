@@ -30,7 +30,6 @@ import * as snapshots from '../../src/stages/os-patching/clients/guest-snapshots
 import {
   deleteBackupCommand,
   protectBackupCommand,
-  protectForeignBackupCommand,
   unprotectBackupCommand,
   vzdumpArgv,
 } from '../../src/stages/os-patching/clients/vzdump.ts';
@@ -101,6 +100,8 @@ import {
 import { deviceRolesQuery } from '../../src/stages/pve/clients/boot/kernel-devices.ts';
 import { earlierKernelErrorsQuery, earlierKernelWarningsQuery } from '../../src/stages/pve/clients/boot/kernel-log.ts';
 import { mountFromFstabCommand } from '../../src/clients/linux/share-mounts.ts';
+import { encryptedVolumesQuery } from '../../src/stages/os-patching/clients/encrypted-volumes.ts';
+import { restrictArchiveCommand } from '../../src/stages/os-patching/clients/private-archive.ts';
 
 type Built = Argv | ShellCommand | { readonly command: ShellCommand } | Promise<unknown>;
 
@@ -224,7 +225,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   ),
   setGuestAgentOption: [(word) => setGuestAgentOption(at, 120, word)],
   protectBackupCommand: [(word) => protectBackupCommand(word, word, 'run'), (word) => protectBackupCommand('pve1', 'usb:a', word)],
-  protectForeignBackupCommand: [(word) => protectForeignBackupCommand(word, word)],
+  restrictArchiveCommand: [restrictArchiveCommand],
+  encryptedVolumesQuery: [(word) => encryptedVolumesQuery([word])],
   unprotectBackupCommand: [(word) => unprotectBackupCommand(word, word)],
   deleteBackupCommand: [deleteBackupCommand],
   archivedConfigQuery: [restore.archivedConfigQuery],
@@ -300,6 +302,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
 /** These functions take no strings from data, only numbers, constants or input for stdin. */
 const wordless = new Set([
   'optionalQuery',
+  'writeArchiveHookCommand',
   'overflowedThinPoolsQuery',
   'aptTrialQuery',
   ...['completeRestartRiskFacts', 'readRestartRiskFacts', 'readFstabDisks'],

@@ -133,7 +133,8 @@ function decideAtTurnEnd({ atMs }: GuestCopy, end: TurnEnd, facts: CopyFacts): F
 }
 
 /** After a restore has failed, its save may be all that is left of the guest's last state. */
-function isUsedByRollback(copy: GuestCopy, record: MachineRecord, { rollbacks = [] }: CopyFacts): boolean {
+function isUsedByRollback(copy: GuestCopy, record: MachineRecord, facts: CopyFacts): boolean {
+  const rollbacks = [...(facts.rollbacks ?? []), ...(record.unfinishedRollback === undefined ? [] : [record.unfinishedRollback])];
   if (!isSavedState(copy)) return rollbacks.some((rollback) => rollback.copy === copy.name);
   const isBackup = (name: string | undefined): boolean =>
     record.copies?.some((one) => one.name === name && one.backup !== undefined) === true;

@@ -22,11 +22,9 @@ const copyStates = ['unchecked', 'kept', 'unprotected', 'undeletable', 'unconfir
  */
 const retentionSchema = z.discriminatedUnion('reason', [
   z.object({ reason: z.literal('verified-update'), untilMs: z.number() }),
-  z.object({ reason: z.literal('saved-state'), untilMs: z.number().optional() }),
+  z.object({ reason: z.literal('saved-state') }),
 ]);
 export type CopyRetention = Readonly<z.infer<typeof retentionSchema>>;
-
-export const savedStateLifetimeMs = 7 * 24 * 3_600_000;
 
 export const guestCopySchema = z.object({
   run: z.string(),

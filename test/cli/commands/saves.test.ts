@@ -16,10 +16,7 @@ async function rollBack(kind: 'snapshot' | 'backup', more: Partial<WorldSpec> = 
     shared: { nodes: [] },
   };
   const guests = { 103: container('films', {}, { storage: 'guests', backup: 'none', config }) };
-  const owner = await Owner.install(
-    { nodes: { pve1: { pending } }, guests, ...more, storages: { ...storages, ...more.storages } } as WorldSpec,
-    [],
-  );
+  const owner = await Owner.install({ nodes: { pve1: { pending } }, guests, ...more, storages: { ...storages, ...more.storages } }, []);
   await owner.type('proxroll setup --guests yes --nodes schedule --applications no --messages root');
   await owner.waitUntil(5);
   await owner.type('proxroll rollback 103 --yes');
@@ -82,12 +79,29 @@ test('the save of a destroyed guest is still listed, and can be deleted', async 
 
 test('a save on a storage that runs short is a problem until it is deleted', async () => {
   const usb = { type: 'dir', content: 'backup', totalBytes: 1000 * gib, usedBytes: 920 * gib };
-  const { owner } = await rollBack('backup', { storages: { usb } } as Partial<WorldSpec>);
+  const { owner } = await rollBack('backup', { storages: { usb } });
   await owner.type('proxroll updates --refresh');
   const warning = /[Ss]torage usb is running short of space, and holds what its rollbacks have saved/;
   assert.match(flatten(await owner.type('proxroll status --verbose')), warning);
   await owner.type('proxroll saves 103 --delete --yes');
   assert.doesNotMatch(flatten(await owner.type('proxroll status --verbose')), warning);
+});
+
+test('deletes nothing beside a run that is at work', async () => {
+  const { owner, world, listSaves } = await rollBack('snapshot');
+  owner.repositories.publishSecurityFix('liba', [world.guest(103).inside ?? assert.fail()]);
+  await owner.waitUntil(6, '03:01');
+  assert.match(await owner.type('proxroll saves 103 --delete --yes', 5), /nothing was deleted, because proxroll is at work/);
+  assert.equal(listSaves().length, 1);
+});
+
+test('a saved snapshot is found again after the records and the journals are lost', async () => {
+  const { owner, world, name } = await rollBack('snapshot');
+  const { files } = owner.program.disk;
+  for (const path of files.keys()) if (path.startsWith('runs/') || path.endsWith('machines.json')) files.delete(path);
+  owner.repositories.publishSecurityFix('liba', [world.guest(103).inside ?? assert.fail()]);
+  await owner.waitUntil(6);
+  assert.ok((await owner.type('proxroll saves')).includes(`saved 2026-03-31 12:00 UTC+2 in snapshot ${name}`));
 });
 
 test('refuses to delete without a guest, or for a guest that it does not know', async () => {

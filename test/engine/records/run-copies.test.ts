@@ -199,7 +199,7 @@ for (const [what, events, expected] of [
   test(`${what} ${expected ? 'changes' : 'does not change'} a guest's software`, () =>
     assert.equal(hasChangedSoftware(title, buildState(...events)), expected));
 
-const saved = { reason: 'saved-state', untilMs: 900 } as const;
+const saved = { reason: 'saved-state' } as const;
 
 test("the snapshot of a person's rollback is the last way back, and a saved state is none", () => {
   const guestRollback = { title, stage: 'guests', guest, snapshot: 'b', snapshotAtMs: 1, runs: ['run-b'], updates: [] } as const;

@@ -166,6 +166,11 @@ test('an unfinished rollback keeps its source and its save, whatever their dates
   assert.equal(listReasons([kept('source')], { nowMs, rollbacks, isSnapshotInTheWay: true }), 'rollback');
 });
 
+test('a rollback that only the record knows to be unfinished keeps its source and its save', () => {
+  const unfinishedRollback = { run: 'save', copy: 'source' } as NonNullable<MachineRecord['unfinishedRollback']>;
+  assert.equal(listReasons(restored, { nowMs: 30 * dayMs }, { unfinishedRollback }), 'rollback newest rollback');
+});
+
 test('the save of a failed restore stays until the guest works, unlike that of a rollback to a snapshot', () => {
   const failed = (verdict: 'broken' | 'passed') => ({ unverified: [{ ...buildUnverifiedTurn(verdict, 'source'), run: 'save' }] });
   const facts = { nowMs: 30 * dayMs };

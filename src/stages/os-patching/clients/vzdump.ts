@@ -121,7 +121,3 @@ export const excludedPathsQuery: Query<string | undefined> = optionalFileQuery(t
   const values = text.split('\n').flatMap((line) => /^exclude-path:(.+)/.exec(line.trim())?.[1]?.trim() ?? []);
   return values.length === 0 ? undefined : toSingleLine(values.join(' '), 300);
 });
-
-export function protectForeignBackupCommand(node: string, volume: string): ShellCommand {
-  return mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', getVolumePath(node, volume), '--protected', '1');
-}

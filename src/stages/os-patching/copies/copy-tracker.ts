@@ -136,10 +136,10 @@ export class CopyTracker {
     await this.context.record({ type: 'copy.checked', subject: this.#before.title, copy: check });
   }
 
-  /** Adopts a saved snapshot that the record has lost. Its time is unknown, so it gets the present one. */
+  /** Adopts a saved snapshot that the record has lost. It gets the time in its run's ID, which is in UTC. */
   async recordFoundSave(run: string, name: string): Promise<void> {
     if (await this.#isRunUnfinished(run)) return;
-    const atMs = this.context.runtime.ports.clock.now();
+    const atMs = Date.parse(run.replace(/^(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d).*/, '$1-$2-$3T$4:$5Z')) || 0;
     await this.record({ run, name, atMs, state: 'kept', retention: { reason: 'saved-state' } }, 'kept');
   }
 

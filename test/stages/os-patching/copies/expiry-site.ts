@@ -15,7 +15,7 @@ const nowMs = Date.UTC(2026, 2, 1, 4);
 const copies = {
   kept: { atMs: nowMs - dayMs, retention: { reason: 'verified-update', untilMs: nowMs + 2 * dayMs } },
   expired: { atMs: nowMs - 4 * dayMs, retention: { reason: 'verified-update', untilMs: nowMs - dayMs } },
-  saved: { atMs: nowMs - 4 * dayMs, retention: { reason: 'saved-state', untilMs: nowMs + 3 * dayMs } },
+  saved: { atMs: nowMs - 4 * dayMs, retention: { reason: 'saved-state' } },
   untimed: { atMs: nowMs - 4 * dayMs },
 } as const;
 
