@@ -50,7 +50,7 @@ test('a guest whose update command has failed counts as failed although a cancel
   const { exit, out } = await program.calls(['status', '--verbose']);
   assert.equal(exit, 6);
   assert.match(out, /a restart is due/);
-  assert.match(out, /pct rollback 201 /);
+  assert.match(out, /proxroll rollback 201 /);
   assert.deepEqual(program.world.guest(201).interruptions, []);
 });
 

@@ -203,7 +203,10 @@ test('names the snapshot that a cancelled run has kept if the guest fails at the
   const [snapshot = assert.fail('the cancelled run must keep its snapshot')] = program.world.guest(110).snapshots;
   assert.equal((await program.calls(['run', '--reboot-only', '--stage', 'guests', '--yes'])).exit, 6);
   const status = (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
-  assert.match(status, new RegExp(`snapshot ${snapshot} was kept \\(from an earlier run\\).* pct rollback 110 ${snapshot}`));
+  assert.match(
+    status,
+    new RegExp(`snapshot ${snapshot} was kept \\(from an earlier run\\).* proxroll rollback 110 --snapshot ${snapshot}`),
+  );
 });
 
 test('leaves the reboot of a node that only its upgrade requests to the next run, which announces it', async () => {

@@ -73,6 +73,7 @@ test('the details of a broken guest begin with the paragraph of its mail, and ha
   await runWiki(site);
   const [lead = '', steps = ''] = (await site.program.calls(['updates', 'wiki'])).out.split('\n\n');
   assert.match(lead, /^wiki is down after its update \(guest 101, since 04:0\d\)\.\n[^]*:\n {4}proxroll rollback 101 --snapshot \S+$/);
-  assert.match(steps, /\n {4}proxroll rollback 101 --snapshot \S+\n {2}Or to do that by hand, run on pve1:\n {4}pct rollback 101 \S+\n/);
+  assert.match(steps, /\n {4}proxroll rollback 101 --snapshot \S+\n/);
+  assert.doesNotMatch(steps, /pct rollback/);
   assert.doesNotMatch(`${lead}${steps}`, /seen:|next:|;/);
 });

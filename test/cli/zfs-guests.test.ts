@@ -116,10 +116,7 @@ test("names another tool's newer snapshot instead of stopping the guest", async 
   await site.passNights();
   assert.deepEqual(guest.interruptions, []);
   assert.match(program.log, /a rollback would destroy newer ZFS snapshots: zfs\/\S+@autosnap_03:00/);
-  assert.match(
-    program.log,
-    /\(so far autosnap_03:00\), run on pve1: pct stop 110; zfs rollback -r zfs\/\S+@(proxroll-\S+); pct rollback 110 \1; pct start 110/,
-  );
+  assert.match((await program.calls(['rollback', 'wiki', '--dry-run'])).err, /zfs destroy zfs\/\S+@autosnap_03:00/);
 });
 
 test("advises deleting the owner's newer snapshot through Proxmox VE if it was taken there", async () => {
@@ -128,7 +125,7 @@ test("advises deleting the owner's newer snapshot through Proxmox VE if it was t
   atUpgrade(() => (guest.snapshots = [...guest.snapshots, 'mine']));
   await site.passNights();
   assert.deepEqual([guest.interruptions, guest.snapshots.at(-1)], [[], 'mine']);
-  assert.match(program.log, /run on pve1: pct delsnapshot 110 mine; pct rollback 110 /);
+  assert.match((await program.calls(['rollback', 'wiki', '--dry-run'])).err, /pct delsnapshot 110 mine/);
 });
 
 test('qualifies the plan on a volume that another tool snapshots, and rolls back if that tool has not run meanwhile', async () => {
@@ -139,13 +136,6 @@ test('qualifies the plan on a volume that another tool snapshots, and rolls back
   await site.passNights();
   assert.match(program.log, /was rolled back to its snapshot and works again/);
   assert.equal(isPatched(), false);
-});
-
-test('prints commands for a kept snapshot that still work after the other tool has run again', async () => {
-  const { site, program } = await createSite({ zfsSnapshots: ['autosnap_02:00'] }, 'snapshot: keep');
-  site.breakAtNextUpgrade(110);
-  await site.passNights();
-  assert.match(program.log, /destroy all newer ZFS snapshots of this guest, run on pve1: pct stop 110; zfs rollback -r /);
 });
 
 const vm = { kind: 'qemu', config: { agent: '1' }, diskBytes: 400 * GiB } as const;

@@ -37,7 +37,7 @@ test('repairs a broken guest after a confirmation, ends its damage and reports t
     await call('rollback wiki --dry-run', 0),
     /libexpat1 from 2.7.1-2\+deb13u1 back to 2.7.1-2.* since 2026-03-02 03:00 UTC \(5 h/,
   );
-  assert.match(await call('status --verbose'), /proxroll rollback 110 --snapshot proxroll-\S+ .*pct rollback 110/);
+  assert.match(await call('status --verbose'), /proxroll rollback 110 --snapshot proxroll-\S+/);
   assert.match(await call('rollback wiki', 0, 'n'), /its present state cannot be saved.*Nothing was started/);
   assert.equal(hasUpdate(), true);
   assert.match(await call('rollback wiki', 0, 'y'), /wiki was rolled back to its state of 03:00\./);

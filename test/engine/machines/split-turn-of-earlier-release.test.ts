@@ -20,14 +20,17 @@ test('keeps the data and the snapshot of a guest whose turn 0.3.0 paused for hou
   assert.doesNotMatch(log, /roll-back/);
   assert.match(
     log,
-    /vm 121 \(sql\): failed, .*\(probably 8 h \d+ min old, which is too uncertain for an automatic rollback\).*qm rollback 121 proxroll-/,
+    /vm 121 \(sql\): failed, .*\(probably 8 h \d+ min old, which is too uncertain for an automatic rollback\).*proxroll rollback 121 --snapshot proxroll-/,
   );
   assert.deepEqual(snapshots, ['proxroll-20260301-0400-0a84']);
 });
 
 test('verifies such a guest before the nodes when no node has begun, but does not roll it back, as 0.3.0 recorded no uptime', async () => {
   const { log, snapshots } = await resumeWithBrokenGuest('paused-between-the-upgrade-and-the-restart-of-a-guest');
-  assert.match(log, /vm 121 \(sql\): failed, .*\(probably 13 min \d+ s old, .*qm rollback 121 proxroll-[^]*pve2, before its upgrade/);
+  assert.match(
+    log,
+    /vm 121 \(sql\): failed, .*\(probably 13 min \d+ s old, .*proxroll rollback 121 --snapshot proxroll-[^]*pve2, before its upgrade/,
+  );
   assert.doesNotMatch(log, /roll-back/);
   assert.deepEqual(snapshots, ['proxroll-20260301-0400-0a84']);
 });

@@ -47,7 +47,7 @@ test('holds the backup from before damage that follows a repair, also when the r
 test('says since when a rollback discards data, and gives no age that goes out of date', async () => {
   const site = await FailingSite.create([{ pending: [app] }], 'snapshot: keep', ['app=4']);
   await site.passNights(2);
-  assert.match(await site.print('status', '--verbose'), /was kept; to roll back and discard everything written since 2026-03-02 03:00 UTC/);
+  assert.match(await site.print('status', '--verbose'), /was kept; to save its present state and go back to 2026-03-02 03:00 UTC/);
   const kept: Cause = {
     code: 'copy.kept',
     copy: 'proxroll-1',

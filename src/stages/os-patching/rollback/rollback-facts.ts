@@ -10,7 +10,7 @@ import {
 } from '../../../gates/rollback/automatic-guest-rollback.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
-import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
+import { getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatRevertCommand } from '../../../model/run/temporary-change.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
@@ -27,19 +27,11 @@ import { getRecordedLists } from '../health/recorded-baseline.ts';
 import { getConfiguredServiceChecks } from '../health/service-probes.ts';
 import { isCommandOnlyPlan } from '../../../model/plan/command-only.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
-import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
+import { formatDeleteSnapshotCommand, getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { findLastLockWait } from '../guest-tasks/guest-lock.ts';
-import {
-  describeLostSnapshots,
-  listRollbackPreconditions,
-  listRollbackPreparations,
-  readManualRollbackFacts,
-  type ManualRollbackFacts,
-} from './manual-rollback.ts';
 import type { Cause } from '../../../model/run/cause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
-import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { getRequestedSaveLimitMs, maxAutomaticSaveMs, type SaveGap } from '../../../gates/rollback/save-before-rollback.ts';
 import { maxRollbackRequestAgeMs } from '../../../gates/rollback/requested-guest-rollback.ts';
 import { getRollbackLimits } from './own-entry.ts';
@@ -131,10 +123,10 @@ const refusalTexts: Readonly<Record<Exclude<RollbackRefusal, 'left-to-owner'>, s
   'not-enabled': 'snapshot: true is not set for this guest',
   'locked-out': 'somebody would have to unlock the guest after a rollback',
   'no-checks': 'with upgrade: command, a rollback needs checks that passed before the update',
-  'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would discard everything written since then',
+  'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would take back everything written since then',
   'other-cause': 'the upgrade did not cause the failure',
-  'age-unknown': 'the age of the snapshot is uncertain, so a rollback might discard too much data',
-  'too-old': `a rollback would discard more than ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of data`,
+  'age-unknown': 'the age of the snapshot is uncertain, so a rollback might go back too far',
+  'too-old': `a rollback would go back more than ${formatDuration(maxAutoRollbackSnapshotAgeMs)}`,
 };
 
 /**
@@ -159,15 +151,13 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
   throw createRollbackRefusal(step, why ?? '', context);
 }
 
-export const manualRollbackAdvice = 'repair the guest, or roll it back manually';
-
 /** A person may take back what proxroll must not take back by itself. */
-function adviseRequestedRollback(step: MachineStep, context: RunContext): RichText {
+export function adviseRequestedRollback(step: MachineStep, context: RunContext): RichText {
   const snapshot = getRollbackSnapshotName(step, context);
   const { guestRollback } = context.state();
   if (guestRollback !== undefined) return rich`to try again: ${formatGuestRollbackCommand(toGuestRollbackRequest(guestRollback))}`;
-  if (step.guest === undefined || snapshot === undefined) return manualRollbackAdvice;
-  return rich`to undo the update and everything else since its snapshot: ${formatGuestRollbackCommand({ guest: `${step.guest.vmid}`, snapshot })}`;
+  if (step.guest === undefined || snapshot === undefined) return 'repair the guest';
+  return rich`to save its present state and go back to its snapshot: ${formatGuestRollbackCommand({ guest: `${step.guest.vmid}`, snapshot })}`;
 }
 
 /** The refusal of the gate in `gates/rollback/save-before-rollback.ts`. */
@@ -205,7 +195,7 @@ export function createRollbackRefusal(
  * Describes the snapshot that is kept after patching a guest has failed. The text gives the snapshot's time and the commands for rolling
  * back to it and for deleting it.
  */
-export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext, facts: ManualRollbackFacts = {}): readonly Cause[] {
+export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext): readonly Cause[] {
   const name = findKeptSnapshot(step, context);
   // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
@@ -237,25 +227,13 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
     return [{ ...kept, advice: rich`once the rollback is complete, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
   if (isRolledBackToSnapshot(step, context.state()))
     return [{ ...kept, advice: rich`when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
-  const commands = [
-    ...listRollbackPreparations(guest, name, facts),
-    cmd`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${posixQuote(name)}`,
-    cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`,
-  ];
-  // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.
-  const ha = (state: string) => (isGuestUnderHa(step, context) ? [cmd`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
-  const back = rich`on ${hostShell.host.name}: ${joinText([...ha('ignored'), ...commands, ...ha('started')], '; ')}`;
-  // Those commands would neither save the guest nor look at the others.
-  const byHand =
-    listStepSharers(step, context).length > 0 ? '' : rich`; or to do that by hand${describeLostSnapshots(name, facts)}, run ${back}`;
   return [
     {
       ...kept,
       ...(name === getTurnSnapshotName(step, context)
         ? omitUndefined({ evidence: describeOwnersChoice(step, context) ?? describeAge(step, context) })
         : { headline: `${kept.headline} (from an earlier run)` }),
-      preconditions: listRollbackPreconditions(name, facts),
-      advice: rich`to roll back and discard everything written since${formatSnapshotTime(step, name, context)}: ${formatGuestRollbackCommand({ guest: `${guest.vmid}`, snapshot: name })}${byHand}`,
+      advice: rich`to save its present state and go back to${formatSnapshotTime(step, name, context) || ' that snapshot'}: ${formatGuestRollbackCommand({ guest: `${guest.vmid}`, snapshot: name })}`,
     },
     ...(isSaveBase ? [] : [{ ...kept, headline: '', advice: rich`to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}` }]),
   ];
@@ -266,11 +244,9 @@ function findKeptSnapshot(step: MachineStep, context: RunContext): string | unde
   return name === undefined || isBackupName(name) ? undefined : name;
 }
 
-/** Like `describeKeptGuestSnapshot`, with what the guest's storages need for a rollback. */
-export async function readKeptSnapshotNotes(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
-  const name = findKeptSnapshot(step, context);
-  const facts = name === undefined ? {} : await readManualRollbackFacts(step, name, context);
-  return [...listRollbackLimitNotes(step, context), ...describeKeptGuestSnapshot(step, context, facts)];
+/** Like `describeKeptGuestSnapshot`, with the reason why the rollback is the owner's. */
+export function readKeptSnapshotNotes(step: MachineStep, context: RunContext): readonly Cause[] {
+  return [...listRollbackLimitNotes(step, context), ...describeKeptGuestSnapshot(step, context)];
 }
 
 function listStepSharers(step: MachineStep, context: RunContext): readonly VolumeSharer[] {

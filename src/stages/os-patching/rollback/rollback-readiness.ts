@@ -6,7 +6,7 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { hasSyncWaitTimedOut } from '../../pve/migration/running-syncs.ts';
 import { withGuestLockAndSync } from '../guest-tasks/guest-lock.ts';
 import { findSilentFileServer } from '../health/file-servers.ts';
-import { createRollbackRefusal, createUnsavedRefusal, manualRollbackAdvice, getRollbackTimeLeftMs } from './rollback-facts.ts';
+import { createRollbackRefusal, createUnsavedRefusal, adviseRequestedRollback, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { judgeVolumeSharers, readVolumeSharers } from './volume-sharers.ts';
 import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
@@ -39,7 +39,7 @@ async function assertRollbackPossible(step: MachineStep, context: RunContext): P
   if (hasSyncWaitTimedOut(step, context)) throw createRollbackRefusal(step, 'its replication did not finish in time', context);
   const server = context.state().guestRollback === undefined ? await findSilentFileServer(step, context) : undefined;
   if (server !== undefined) {
-    const advice = 'once that server works, restart the guest; otherwise repair the guest, or roll it back manually';
+    const advice = rich`once that server works, restart the guest; otherwise, ${adviseRequestedRollback(step, context)}`;
     throw createRollbackRefusal(step, `its file server ${server} does not answer, which may explain the failure`, context, advice);
   }
   const sharing = step.guest && judgeVolumeSharers(await readVolumeSharers(step.guest.vmid, context), context.state());
@@ -54,8 +54,8 @@ export async function assertStoragesCanRollBack(step: MachineStep, context: RunC
   const verdict = await assessRollbackOnStorages(await readGuestWithStorages(step.guest?.vmid, context), snapshot);
   if (verdict.kind === 'possible') return;
   if (verdict.kind === 'unknown') throw new UnreadableStateError(verdict.why);
-  const advice =
-    verdict.kind === 'not-ready' ? rich`repair the guest; or ${verdict.remedy}, and then roll it back manually` : manualRollbackAdvice;
+  const retry = adviseRequestedRollback(step, context);
+  const advice = verdict.kind === 'not-ready' ? rich`repair the guest; or ${verdict.remedy}, and then, ${retry}` : retry;
   throw createRollbackRefusal(step, verdict.why, context, advice);
 }
 

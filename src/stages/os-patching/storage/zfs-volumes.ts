@@ -36,7 +36,7 @@ export async function readZfsSnapshots(guest: GuestFacts, storages: readonly Gue
   return lists.flatMap((list) => valueOrDefault(list, []));
 }
 
-/** Adds the tags of the holds that are in the way of a rollback by hand. */
+/** Adds the tags of the holds that are in the way of a rollback. */
 export async function readZfsSnapshotsWithHolds(
   guest: GuestFacts,
   storages: readonly GuestStorage[],

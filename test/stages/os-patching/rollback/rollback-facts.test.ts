@@ -8,7 +8,6 @@ import {
   describeKeptGuestSnapshot,
   getRollbackTimeLeftMs,
   isLastChanceForRollback,
-  readKeptSnapshotNotes,
 } from '../../../../src/stages/os-patching/rollback/rollback-facts.ts';
 import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patching/machine/define-step.ts';
 import { createMachineStep } from '../../../../src/engine/context/step-handler.ts';
@@ -107,12 +106,8 @@ test('warns about half-restored disks only if a rollback was interrupted', async
 test('gives the time of a kept snapshot, and the commands that restore and delete it', async () => {
   assert.equal(
     await describeSnapshot(await createWithSnapshot()),
-    `snapshot ${snapshotName} was kept; to roll back and discard everything written since 2026-03-01 04:00 UTC: proxroll rollback 120 --snapshot ${snapshotName}; or to do that by hand, run on pve2: qm rollback 120 ${snapshotName}; qm start 120
+    `snapshot ${snapshotName} was kept; to save its present state and go back to 2026-03-01 04:00 UTC: proxroll rollback 120 --snapshot ${snapshotName}
 to delete the snapshot: qm delsnapshot 120 ${snapshotName}`,
-  );
-  assert.match(
-    await describeSnapshot(await createWithSnapshot({ guestYaml: 'ha: { state: started }' })),
-    /: ha-manager set vm:120 --state ignored; qm rollback 120 \S+; qm start 120; ha-manager set vm:120 --state started\n/,
   );
 });
 
@@ -143,7 +138,7 @@ test('offers the newest snapshot of an earlier run, but only after a restart', a
   assert.equal(await describeSnapshot(turn), '');
   await harness.startStep(turn.buildStep('restart'));
   const offer =
-    /^snapshot proxroll-20260222-0400-1111 was kept \(from an earlier run\); .* written since: proxroll rollback 120 .*, run on pve2/;
+    /^snapshot proxroll-20260222-0400-1111 was kept \(from an earlier run\); .* go back to that snapshot: proxroll rollback 120 /;
   assert.match(await describeSnapshot(turn), offer);
   assert.match(await describeSnapshot(await createWithSnapshot({}, earlierSnapshot)), offer);
 });
@@ -155,24 +150,6 @@ test('offers nothing for a guest without snapshots, or without a node', async ()
   const deleted = { ...bare.buildStep('prove'), guest: { kind: 'qemu', vmid: 999 } } as const;
   assert.deepEqual(describeKeptGuestSnapshot(deleted, bare.harness.context), []);
   assert.deepEqual(describeKeptGuestSnapshot(deleted, (await createWithSnapshot()).harness.context), []);
-});
-
-test('says which ZFS snapshots a manual rollback destroys, and how', async () => {
-  const turn = await createWithSnapshot();
-  await describeSnapshot(turn);
-  const describe = (...names: readonly string[]): string => {
-    const zfs = names.map((name) => ({ dataset: 'tank/disk', name, isInConfig: name !== 'auto' }));
-    return (
-      describeKeptGuestSnapshot(turn.buildStep('prove'), turn.harness.context, { zfs })
-        .map(formatCause)[0]
-        ?.toString()
-        ?.replace(/.*snapshots of this guest|; qm rollback.*/g, '') ?? ''
-    );
-  };
-  const force = `qm stop 120; zfs rollback -r tank/disk@${snapshotName}`;
-  assert.equal(describe(snapshotName, 'mine'), ' (so far mine), run on pve2: qm delsnapshot 120 mine');
-  assert.equal(describe(snapshotName, 'auto'), ` (so far auto), run on pve2: ${force}`);
-  assert.equal(describe('auto', snapshotName), `, run on pve2: ${force}`);
 });
 
 for (const [savingMinutes, expected] of [
@@ -243,17 +220,4 @@ test('says that snapshot: keep is the reason for a kept snapshot', async () => {
     await describeSnapshot(await createWithSnapshot({ snapshot: 'keep' })),
     /was kept \(snapshot: keep leaves the rollback to you\)/,
   );
-});
-
-test('warns that a manual rollback on a thin pool can remove the disk', async () => {
-  const turn = await GuestTurn.create({
-    guestYaml: 'storage: thin',
-    yaml: "storages: { thin: { type: lvmthin, content: 'images,rootdir' } }",
-  });
-  const [step, { harness }] = [turn.buildStep('prove'), turn];
-  await turn.takeSnapshot();
-  await harness.drive(refreshMachineConnectionTarget(step, harness.context));
-  const [kept] = await harness.drive(readKeptSnapshotNotes(step, harness.context));
-  assert.equal(kept?.code, 'copy.kept');
-  assert.match(kept.preconditions?.join() ?? '', /^a rollback removes the guest's disk if its thin pool is full/);
 });

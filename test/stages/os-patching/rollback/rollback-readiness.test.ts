@@ -54,11 +54,14 @@ test('names a remedy for a full pool, but none for a newer snapshot', async () =
   await full.takeSnapshot();
   poolFaults.isUsedTo('thin', 'pve2', 100, true).inject({ world: full.harness.world } as FaultContext);
   const { reason } = await full.harness.driveToPause(checkStorages(full));
-  assert.match(String(reason.advice), /^repair the guest; or .+, and then roll it back manually$/);
+  assert.match(
+    String(reason.advice),
+    /^repair the guest; or .+, and then, to save its present state .*: proxroll rollback 120 --snapshot \S+$/,
+  );
   const newer = await createTurn();
   newer.guest.externalSnapshots = [{ name: 'autosnap', newerThan: newer.guest.snapshots }];
-  assert.equal(
+  assert.match(
     String((await newer.harness.driveToPause(checkStorages(newer))).reason.advice),
-    'repair the guest, or roll it back manually',
+    /^to save its present state and go back to its snapshot: proxroll rollback 120 /,
   );
 });

@@ -203,7 +203,7 @@ test('leaves a locked guest alone', async () => {
 
 const refusals: readonly (readonly [string, string, (turn: GuestTurn) => unknown, RegExp])[] = [
   ['the HA manager controls it', 'ha: { state: started }', () => undefined, /HA/],
-  ['its snapshot has become too old', '', ({ harness }) => harness.advance(31 * 60_000), /would discard more than 30/],
+  ['its snapshot has become too old', '', ({ harness }) => harness.advance(31 * 60_000), /would go back more than 30/],
   ['its pool has filled', '', (turn) => injectFault(turn, poolFaults.isUsedTo('thin', 'pve2', 100)), /thin/],
   ['somebody has started it during the step', '', (turn) => addTask(turn, 'vzstart', 120, 'OK'), startedAgain],
 ];

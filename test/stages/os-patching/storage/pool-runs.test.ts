@@ -27,7 +27,7 @@ for (const [title, spec] of [
     assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
     assert.match(
       await site.print('status', '--verbose'),
-      /a rollback cannot finish, and may remove a disk, while thin pool pve\/thin .* has reached LVM's threshold/,
+      /was not rolled back automatically.*thin pool pve\/thin .* has reached LVM's threshold/,
     );
   });
 
@@ -55,19 +55,16 @@ test('does not stop a VM whose thick zvol has written more than its pool has fre
 });
 
 for (const [addition, advice] of [
-  [
-    'bookmark',
-    /snapshots and bookmarks of this guest \(so far sync_1\), run on pve1: pct stop 101; zfs rollback -r zfs\/subvol-101-disk-0@proxroll/,
-  ],
-  ['held-snapshot', /run on pve1: zfs release sync zfs\/subvol-101-disk-0@sync_1; pct stop 101; zfs rollback -r /],
-  ['cloned-snapshot', /needs these clones of newer snapshots to be destroyed first: zfs\/clone-of-subvol-101-disk-0/],
+  ['bookmark', /zfs destroy '?zfs\/subvol-101-disk-0#sync_1/],
+  ['held-snapshot', /zfs release sync zfs\/subvol-101-disk-0@sync_1/],
+  ['cloned-snapshot', /zfs destroy zfs\/subvol-101-disk-0@sync_1/],
 ] as const)
   test(`leaves a container with a newer ${addition} running, and says how to roll it back`, async () => {
     const site = await createBreakingSite({ 101: buildThinGuest('web', { storage: 'zfs' }) }, withoutRestart);
     site.atUpgrade(() => site.inject(poolFaults.addsToZfs(101, addition)));
     await site.nights.passNights();
     assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
-    assert.match(site.program.log, advice);
+    assert.match((await site.program.calls(['rollback', 'web', '--dry-run'])).err, advice);
   });
 
 test('rolls back past a bookmark of its own snapshot', async () => {
@@ -155,13 +152,4 @@ test('tries again if the rollback fails after a later run has recreated the disk
   assert.deepEqual([site.describe(101).hasDisks, site.describe(101).isUp], [true, false], site.program.log);
   await site.nights.passNights();
   assert.deepEqual(site.describe(101), { ...rolledBack, snapshots: 2 }, site.program.log);
-});
-
-test('warns of a full thin pool beside the commands for a kept snapshot, although it has room now', async () => {
-  const site = await createBreakingSite({ 101: buildThinGuest('web') }, 'snapshot: keep');
-  await site.nights.passNights();
-  assert.match(
-    await site.print('status', '--verbose'),
-    /a rollback removes the guest's disk if its thin pool is full or above LVM's threshold/,
-  );
 });
