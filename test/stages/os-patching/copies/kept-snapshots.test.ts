@@ -114,17 +114,17 @@ test('what a rollback has saved outlasts a week, even on a pool that runs short'
   assert.deepEqual([await checkAfter(site, 167), await checkAfter(site, 2)], [[2], [2]]);
 });
 
-test('a person rolls back to a kept snapshot, and the backup of what that discards goes after a week', async () => {
+test('a person rolls back to a kept snapshot, which then stays as long as the save that depends on it', async () => {
   const site = await PoolSite.create({ 110: buildThinGuest('web', { storage: 'zfs' }) }, 'snapshot: true, backup: usb', {}, setting);
   await site.nights.passNights();
   assert.deepEqual(await checkAfter(site, 24), [2]);
   await site.print('rollback', 'web', '--yes');
   await site.program.ends();
-  await checkAfter(site, 167);
-  assert.deepEqual(site.describe(110), { isUp: true, hasDisks: true, isPatched: false, snapshots: 0 });
-  assert.equal(site.program.world.backups.all.length, 1);
-  await checkAfter(site, 2);
-  assert.equal(site.program.world.backups.all.length, 0);
+  await checkAfter(site, 169);
+  assert.deepEqual(site.describe(110), { isUp: true, hasDisks: true, isPatched: false, snapshots: 1 });
+  await site.print('saves', 'web', '--delete', '--yes');
+  await site.nights.passNights();
+  assert.equal(site.describe(110).snapshots, 0);
 });
 
 test('a drain deletes the snapshot of a guest whose disks it copies, and leaves that of one which stays', async () => {
