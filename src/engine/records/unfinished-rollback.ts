@@ -12,6 +12,7 @@ import {
 } from '../../model/run/temporary-change.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { isRunOver, type RunState } from '../journal/run-state.ts';
+import { judgeFailedRollback } from '../outcome/turn-result.ts';
 import { hasRollbackBegun, wasRolledBack } from '../turns/machine-changes.ts';
 
 /** Lists the changes that end with the guest's rollback: its stop, and its absence from HA. */
@@ -40,11 +41,19 @@ export function updateUnfinishedRollback(record: MachineRecord, state: RunState)
   if (left !== undefined)
     return known !== undefined && state.guestRollback?.resumes === known.run ? record : { ...record, unfinishedRollback: left };
   if (known === undefined || !isRunOver(state) || !hasRollbackBegun(title, state)) return record;
-  return endUnfinishedRollback(record, wasRolledBack(title, state) ? 'restored' : 'present');
+  if (wasRolledBack(title, state)) return endUnfinishedRollback(record, 'restored');
+  return endUnfinishedRollback(record, 'present', judgeFailedRollback(title, state) === 'started-unchanged');
 }
 
-/** The turn that has left a restore stays unverified until the guest is seen to work, but its commands no longer apply. */
-export function endUnfinishedRollback({ unfinishedRollback, ...record }: MachineRecord, state?: 'present' | 'restored'): MachineRecord {
+/**
+ * The turn that has left a restore stays unverified until the guest is seen to work, but its commands no longer apply. If proxroll has
+ * started the guest with its present disks, the rollback that a person has asked for is still wanted, as after any failed attempt.
+ */
+export function endUnfinishedRollback(
+  { unfinishedRollback, ...record }: MachineRecord,
+  state?: 'present' | 'restored',
+  wasStarted = false,
+): MachineRecord {
   if (unfinishedRollback?.restore === undefined) return record;
   const { run, copy: snapshot } = unfinishedRollback;
   const retry = String(formatGuestRollbackCommand({ guest: `${record.guest?.vmid}`, snapshot }));
@@ -52,14 +61,11 @@ export function endUnfinishedRollback({ unfinishedRollback, ...record }: Machine
     state === 'present'
       ? ['its restore was interrupted, so it keeps its present disks and settings', { text: 'to restore its backup, run', command: retry }]
       : ['its interrupted restore has ended, but it has not been seen to work since', { text: 'check that it works' }];
-  const reword = (turn: UnverifiedTurn): UnverifiedTurn =>
-    turn.run === run
-      ? {
-          ...turn,
-          cause,
-          advice: [advice],
-          brief: { ...turn.brief, headline: cause, evidence: undefined, symptoms: undefined, setback: undefined },
-        }
-      : turn;
-  return { ...record, unverified: record.unverified?.map(reword) };
+  const isWanted = state === 'present' && wasStarted;
+  const reword = ({ evidence: _evidence, symptoms: _symptoms, ...turn }: UnverifiedTurn): readonly UnverifiedTurn[] => {
+    const brief = { headline: cause, failedRollback: isWanted ? 'started-unchanged' : 'unknown' } as const;
+    const reworded = { ...turn, cause, advice: [advice], brief };
+    return isWanted ? [reworded, { ...reworded, verdict: 'doubtful', isRollbackWanted: true }] : [reworded];
+  };
+  return { ...record, unverified: record.unverified?.flatMap((turn) => (turn.run === run ? reword(turn) : turn)) };
 }

@@ -13,8 +13,8 @@ const container: Partial<GuestSpec> = { storage: 'files' };
  * With `killed`, the job has left a configuration without a name and disks, which cannot be replaced. With `complete`, the job has
  * succeeded, but the storage is away before anybody has checked it.
  */
-async function leaveRestore(job: 'killed' | 'complete', spec = container, option = '') {
-  const site = await patchOvernight(spec);
+async function leaveRestore(job: 'killed' | 'complete', spec = container, breaks = true) {
+  const site = await patchOvernight(spec, { breaks });
   const { world, node, guest, call, observe, program } = site;
   const before = observe();
   let next = '';
@@ -26,7 +26,7 @@ async function leaveRestore(job: 'killed' | 'complete', spec = container, option
     world.pmxcfs.remove(node, nextConfigPath);
   });
   if (job === 'killed') guest.restoreFaults.push('is-killed');
-  await call(`rollback 110 --yes${option}`, 6);
+  await call('rollback 110 --yes', 6);
   const endOutage = (): void => {
     if (job === 'killed') world.pmxcfs.write(node, nextConfigPath, next);
     node.missingStorages.delete('files');
@@ -82,6 +82,17 @@ for (const job of ['killed', 'complete'] as const)
         assert.match(await call('rollback films --yes', 3), /has already been taken back/);
         assert.equal(observe().hasUpdate, false);
       });
+
+test('tells the owner of a working guest that it was not rolled back after all', async () => {
+  const { site, call, endOutage } = await leaveRestore('killed', container, false);
+  const earlier = site.messages.length;
+  endOutage();
+  await site.passNights(2);
+  for (const text of [JSON.stringify(site.messages.slice(earlier)), await call('status')])
+    assert.match(text, /films was not rolled back.*Its restore was interrupted.*proxroll rollback 110 --snapshot/);
+  await call('rollback 110 --yes', 0);
+  assert.doesNotMatch(await call('status'), /was not rolled back/);
+});
 
 test('keeps the present disks if the save has been deleted meanwhile', async () => {
   const { site, world, endOutage, observe, before, type } = await leaveRestore('complete');

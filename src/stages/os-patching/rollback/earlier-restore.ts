@@ -72,7 +72,12 @@ export async function finishEarlierRestore(
   const [request, atMs] = [state?.guestRollback, context.runtime.ports.clock.now()];
   const undone = request && { title, vmid, atMs, snapshot: archive, runs: request.runs, suspects: listRollbackSuspects(request) };
   return {
-    update: (one) => endUnfinishedRollback(end === 'restored' && undone !== undefined ? addOutsideRollback(one, undone) : one, end),
+    update: (one) =>
+      endUnfinishedRollback(
+        end === 'restored' && undone !== undefined ? addOutsideRollback(one, undone) : one,
+        end,
+        start?.kind === 'succeeded',
+      ),
     isComplete: !hasRun,
   };
 }

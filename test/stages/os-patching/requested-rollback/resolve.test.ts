@@ -209,7 +209,11 @@ async function createBackedUpGuest(existing: readonly number[], record: Partial<
     { ...buildCopy(4), retention: { reason: 'saved-state' } },
     { run: getRun(5), atMs: getNightMs(5), name: 'proxroll-deleted', state: 'kept' },
   ];
-  const turn = await createUpdatedGuest({ nights: ['no snapshot', 'no snapshot', 'no snapshot'], record: { copies, ...record } });
+  const turn = await createUpdatedGuest({
+    settingsYaml: 'backup: usb',
+    nights: ['no snapshot', 'no snapshot', 'no snapshot'],
+    record: { copies, ...record },
+  });
   for (const night of existing)
     turn.harness.world.backups.add({
       ...{ vmid: 120, kind: 'lxc', storage: 'usb', node: 'pve2', atMs: getNightMs(night), bytes: 1024, compression: 'zst' },
