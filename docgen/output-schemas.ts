@@ -23,6 +23,7 @@ import type { JsonType } from '../src/cli/json/json-type.ts';
 import { approvalOutput, checkOutput, planDifferencesOutput, planOutput, skipReasonsOutput } from '../src/cli/json/planning.ts';
 import { rehearsalOutput } from '../src/cli/json/rehearsal.ts';
 import { reportOutput } from '../src/cli/json/report.ts';
+import { savesOutput } from '../src/cli/json/saves.ts';
 import {
   configCheckOutput,
   notificationTestOutput,
@@ -55,6 +56,7 @@ const commandOutputs = {
   resume: watchedRun,
   cancel: cancelledRun,
   changes: [temporaryChanges],
+  saves: [savesOutput],
   report: [reportOutput, noRunOutput],
   history: [runListOutput, journalOutput, guestHistoryOutput, periodReportOutput],
   'history show': [journalOutput],

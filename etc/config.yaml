@@ -78,7 +78,7 @@
 # can take the update back. A guest keeps at most two. They go earlier if their pool runs short or they would
 # prevent a migration. `0` deletes the snapshot at once.
 # (whole number, 0 to 30)
-#keep_snapshot_days: 0
+#keep_snapshot_days: 3
 
 # Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox
 # Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora,
@@ -101,8 +101,7 @@
 #   The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither
 #   the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest
 #   must not have failed. It counts even if it leaves out disks, bind mounts or paths. With `any`, no backup is
-#   required, and `proxroll check` only lists guests that have none from the last 8 days. For a guest with
-#   `backup: STORAGE`, a backup of this age on that storage saves a new one; with `any`, one of 24 hours.
+#   required, and `proxroll check` only lists guests that have none from the last 8 days.
 #   (text)
 #  newest: any
 
