@@ -14,9 +14,9 @@ import { valueOrDefault } from '../../model/query-result.ts';
 
 const protectionComment = [
   '# if-possible: a guest that its update breaks is rolled back to a snapshot automatically.',
-  '#   A rollback discards all data written since that snapshot, up to 30 minutes.',
-  '# keep: the rollback is left to you. Choose it for any guest whose data you cannot lose.',
-  '# backup: used without a snapshot, or before a rollback on ZFS; never restored automatically.',
+  '#   What it has written since is saved first, and stays until you delete it: proxroll saves',
+  '# keep: the rollback is left to you. Choose it for any guest whose data must not go back unasked.',
+  '# backup: used without a snapshot, or if only a backup can save the guest; never restored automatically.',
 ];
 
 /** Gives each guest its own line, so that the reader can pick some. */

@@ -17,7 +17,7 @@ export function printGuestsAtRisk(session: CliSession, guests: readonly GuestFac
   if (guests.length === 0) return;
   session.printNotice(
     [
-      '\nWarning: an automatic rollback could discard recent data of these servers:',
+      '\nWarning: an automatic rollback would take the data of these servers back, without their clients noticing:',
       ...guests.map((guest) => `  ${formatGuestTitle(guest)}`),
       'To prevent that, set "snapshot: keep" in their entries under guests.patch.',
     ].join('\n'),

@@ -97,7 +97,7 @@ export function explainGuests(offer: GuestOffer, survey: SiteSurvey): readonly R
     ...(Object.keys(wayBackTexts) as readonly WayBack[]).flatMap((wayBack) => describeWayBack(wayBack, select(wayBack))),
     ...sayIf(
       select('automatic-rollback').length + select('uninspected').length > 0,
-      'A rollback discards what the guest has written in those minutes, which is saved first where possible.',
+      'A rollback first saves what the guest has written since its snapshot.',
     ),
     ...sayIf(suggestKeptSnapshots(offer).length > 0, `Snapshots are kept for ${suggestedSnapshotDays} days where the storage allows it.`),
     ...sayIf(isFirst && leftOut.length > 0, `These are left out: ${formatNames(leftOut)}.`),

@@ -54,7 +54,7 @@ const checksDescription =
   'What must answer after an update, such as `http://:3000/api/health`, `tcp://:445` or `dns:///example.org`. The requests come from the node that runs proxroll. A check that fails beforehand only warns.';
 
 const snapshotDescription =
-  'Whether a guest gets a snapshot before its update. The default is `if-possible`. With `true`, a guest that its update breaks is rolled back, which discards up to 30 minutes of its data. `keep` leaves that decision to you. Both skip a guest that cannot have a snapshot and has no `backup`. `if-possible` is like `true`, but patches such a guest without protection. `keep_snapshot_days` says how long a snapshot stays.';
+  'Whether a guest gets a snapshot before its update. The default is `if-possible`. With `true`, a guest that its update breaks is saved and then rolled back. `keep` leaves that decision to you. Both skip a guest that cannot have a snapshot and has no `backup`. `if-possible` is like `true`, but patches such a guest without protection. The rollback of a database, or of a guest with a writable share or host folder, is left to you unless its own entry says `true`. `keep_snapshot_days` says how long a snapshot stays.';
 
 /** Entries under `guests.patch` have these settings too. */
 export const machineSettingKeys = {
@@ -69,7 +69,7 @@ export const machineSettingKeys = {
   backup: backupSchema
     .optional()
     .describe(
-      'The storage to which a guest is backed up before its update if it gets no snapshot. A guest on encrypted storage, or one that your backup jobs exclude, needs this in an entry of its own that you have written. Only root can read the archive. No backup is restored unless you ask.',
+      'The storage to which a guest is backed up before its update if it gets no snapshot, and before a rollback if nothing quicker can save it. A guest on encrypted storage, or one that your backup jobs exclude, needs this in an entry of its own that you have written. Only root can read the archive. No backup is restored unless you ask.',
     ),
   upgrade: z
     .enum(['full', 'security', 'command'])

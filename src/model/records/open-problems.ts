@@ -264,7 +264,7 @@ function listCopyAdvice(copy: GuestCopy, record: MachineRecord): readonly Advice
   const snapshot = listRollbackCopies(record).find((one) => one === copy)?.name;
   if (snapshot === undefined || record.guest === undefined) return [{ text }];
   const command = formatGuestRollbackCommand({ guest: `${record.guest.vmid}`, snapshot });
-  return toAdviceSteps(rich`${text}; to roll back and discard everything written since ${formatZonedDateTime(copy.atMs)}: ${command}`);
+  return toAdviceSteps(rich`${text}; to save the guest and roll it back to ${formatZonedDateTime(copy.atMs)}: ${command}`);
 }
 
 /** An upgrade that fails and leaves damage opens two problems with the same text. A reader needs only the first. */

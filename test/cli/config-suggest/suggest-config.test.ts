@@ -72,7 +72,7 @@ for (const [title, guests, config, entries] of cases)
     const program = await createProgram(guests, config);
     const text = await appendSuggestion(program);
     assert.deepEqual(listPatchEntries(text), entries);
-    assert.equal(text.includes('A rollback discards all data'), entries.length > 0);
+    assert.equal(text.includes('What it has written since is saved first'), entries.length > 0);
     assert.equal((await program.calls(['config', 'suggest'])).out, '');
   });
 
@@ -176,7 +176,7 @@ test('the lines of proxroll guests get a broken container rolled back', async ()
   const program = await createProgram([ct('media', { pending: [{ name: 'nano', from: '8.4-1', to: '8.4-2' }] }), ct('dovecot')]);
   const { out } = await program.calls(['guests']);
   program.config = out.slice(out.indexOf('guests:\n'));
-  assert.match(program.config, /A rollback discards all data/);
+  assert.match(program.config, /What it has written since is saved first/);
   assert.deepEqual(listPatchEntries(program.config), [
     'media: { snapshot: if-possible, backup: usb }',
     'dovecot: { snapshot: keep, backup: usb }',

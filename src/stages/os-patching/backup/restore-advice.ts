@@ -78,9 +78,9 @@ async function describeRestore(
   const assessment = guest && (await assessRestore(guest, name, cluster, runtime));
   if (assessment === undefined || assessment.kind === 'unknown' || (assessment.kind === 'refused' && assessment.remedy === undefined))
     return describeRestoreAsNewGuest(copy, subject, ref, cluster, runtime.ports.shell);
-  const since = assessment.kind === 'possible' ? ` ${formatZonedDateTime(assessment.atMs)}` : '';
+  const time = assessment.kind === 'possible' ? ` to ${formatZonedDateTime(assessment.atMs)}` : '';
   const command = formatGuestRollbackCommand({ guest: `${ref.vmid}`, snapshot: name });
-  const advice = rich`to restore it and discard everything written since${since}: ${command}`;
+  const advice = rich`to save the guest and restore it${time}: ${command}`;
   return [{ code: 'copy.kept', copy: name, headline: `${subject} was kept`, advice }];
 }
 

@@ -283,7 +283,7 @@ export const pveCheckExplanations: Readonly<
   },
   backups: {
     means:
-      'Running guests have no backup from the last 8 days, or from the period set by `backups: { newest: 2d }`. This blocks patching only if `backups.newest` is set. It also warns if the backups that the plan makes may not all fit on their storage, or if the required backup is the only copy of a guest that gets updates, and leaves out disks, bind mounts or paths. `proxroll check` also names the guests that a rollback could not save first.',
+      'Running guests have no backup from the last 8 days, or from the period set by `backups: { newest: 2d }`. This blocks patching only if `backups.newest` is set. It also warns if the backups that the plan makes may not all fit on their storage, or if the required backup is the only copy of a guest that gets updates, and leaves out disks, bind mounts or paths.',
     fix: 'Create the backups with the commands shown in the finding. To patch the node without backups this time, accept the finding with `--accept`; the guests themselves are still not patched.',
     more: "A backup is accepted if `vzdump` created it for this guest (not for an earlier guest with the same VMID) and no later backup of the guest has failed. If `backups.newest` is set, the backup must also still be listed on its storage, and an unreadable storage blocks the run. Without that setting, only the nodes' logs are read. Backups made by other programs are not detected. With `backups.newest`, a failed backup that proxroll itself started or disturbed does not void an earlier one, as long as its run is in this node's history.",
   },

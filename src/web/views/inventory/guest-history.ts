@@ -101,8 +101,8 @@ function createRollbackButton(title: string, target: string, { plan, snapshot, s
     fields: { target, snapshot, plan },
     confirmation: {
       question: `Roll back ${title} now?`,
-      consequences: [`The guest is stopped, and everything written in it since ${formatDateTime(snapshotAtMs)} is discarded.`],
-      label: 'Discard the changes and roll back',
+      consequences: [`The guest is stopped and saved, and then goes back to its state of ${formatDateTime(snapshotAtMs)}.`],
+      label: 'Save and roll back',
       isDestructive: true,
     },
   };
