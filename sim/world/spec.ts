@@ -275,7 +275,7 @@ export interface OsSpec extends Pick<
   readonly containers?: readonly string[];
   /** Containers that have no restart policy and therefore stay stopped after a reboot. */
   readonly startedByHand?: readonly string[];
-  /** A guest's database files. `ageMs` is the time since the last write; without it, the file is written all the time. */
+  /** It has no effect, because every write is saved before a rollback. Released scenarios may still have the key. */
   readonly databaseFiles?: readonly { readonly path: string; readonly ageMs?: number }[];
   /** Packages whose post-installation script fails. */
   readonly failing?: readonly string[];

@@ -64,7 +64,7 @@ test('the short report of a rollback has the commands that open the saved state 
     /\n {4}mount --mkdir .* \/mnt\/saved-101\/rootfs\n {2}When you have what you need:\n {4}umount \/mnt\/saved-101\/rootfs\n/,
   );
   await site.passNights(9);
-  assert.doesNotMatch((await site.program.calls(['report', '20260301-0400-a601'])).out, /saved-101/);
+  assert.match((await site.program.calls(['report', '20260301-0400-a601'])).out, /saved-101/);
 });
 
 test('the details of a broken guest begin with the paragraph of its mail, and have no labels', async () => {

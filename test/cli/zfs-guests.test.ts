@@ -9,7 +9,7 @@ const replicated = { replicas: { pve2: { ageMs: 60_000 } } };
 async function createSite(spec: Partial<GuestSpec>, settings = 'snapshot: if-possible') {
   // No process has this package loaded, so only a rollback stops the guest.
   const guests = { 110: buildContainer('wiki', { pending: [{ ...securityFix, name: 'tzdata', origin: 'Debian:13.2/stable' }] }, spec) };
-  const site = await NightlySite.create(guests, `guests.patch: { all: { ${settings} } }`, 'targets: wiki');
+  const site = await NightlySite.create(guests, `guests.patch: { all: { ${settings} } }\nkeep_snapshot_days: 0`, 'targets: wiki');
   const { program } = site;
   const guest = program.world.guest(110);
   const atUpgrade = (action: () => void): void => {
@@ -34,7 +34,7 @@ for (const [title, spec] of [
   ['a guest', {}],
   ['an HA guest', { ha: { state: 'started' } }],
 ] as const)
-  test(`keeps ${title} running during a sync, rolls it back afterwards, and deletes its snapshot the next night`, async () => {
+  test(`keeps ${title} running during a sync, and rolls it back afterwards`, async () => {
     const { site, program, guest, syncAtUpgrade, isPatched } = await createSite({ ...replicated, ...spec });
     site.breakAtNextUpgrade(110);
     syncAtUpgrade(6);
@@ -45,7 +45,8 @@ for (const [title, spec] of [
       [true],
     );
     await site.passNights();
-    assert.deepEqual(guest.snapshots, []);
+    // Its save needs the snapshot.
+    assert.deepEqual(guest.snapshots, ['proxroll-20260302-0300-a601']);
     assert.doesNotMatch(program.log, /could not be deleted/);
   });
 

@@ -154,3 +154,19 @@ test('a backup server saves no container that has a .pxarexclude file', async ()
   assert.equal(world.guest(110).rolledBackTo, undefined);
   assert.match(program.log, /cannot be saved, because its backup would lack what \/srv\/.pxarexclude names/);
 });
+
+test('a guest is left to its owner if the storage for its save goes off after the plan, and the advice works', async () => {
+  const config = { mp0: 'thin:vm-110-disk-1,mp=/data,backup=1,size=8G' };
+  const guests = { 110: buildContainer('docs', { pending: [securityFix] }, { config }) };
+  const { site, program, world, call, getVersion, readMail } = await createSite(guests, 'all: { backup: usb }');
+  const { missingStorages } = world.node('pve1');
+  program.onRunEvent = (event) => void (event.type === 'step.done' && event.step.endsWith('/snapshot') && missingStorages.add('usb'));
+  site.breakAtNextUpgrade(110);
+  await site.passNights();
+  assert.deepEqual([getVersion(110), world.guest(110).up], [securityFix.to, true]);
+  const [, command = ''] = /storage usb.*?proxroll (rollback 110 --snapshot [\w-]+)/.exec(readMail()) ?? assert.fail(readMail());
+  missingStorages.clear();
+  await program.clock.pass(60_000);
+  await call(`${command} --yes`, 0);
+  assert.deepEqual([getVersion(110), world.contents.listLost()], [securityFix.from, []]);
+});

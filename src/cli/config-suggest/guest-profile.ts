@@ -23,6 +23,7 @@ import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from 
 import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapshot-support.ts';
 import type { DataServer } from '../../model/database-detection/data-servers.ts';
 import { dataServerQueries, identifyDataServer, listShares, shareQueries } from '../../stages/os-patching/health/data-servers.ts';
+import { listUnsavedVolumes, predictRollbackSave } from '../../stages/os-patching/saved-state/plan-save.ts';
 import { listTightStorages } from '../../stages/os-patching/storage/backup-size.ts';
 import { findApplicationRecipe, type RecipeSuggestion } from './recipe-detection.ts';
 
@@ -38,6 +39,8 @@ export interface GuestProfile {
     readonly dataServer: DataServer | 'unknown' | undefined;
     readonly hasOutsideData: boolean;
     readonly sharesVolume: boolean;
+    /** What its save before a rollback needs. It is `impossible` if that is a backup, which would lack a volume. */
+    readonly save: 'quick' | 'backup' | 'impossible';
     readonly appliance: string | undefined;
     readonly recipe: RecipeSuggestion | undefined;
   };
@@ -90,11 +93,21 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
     dataServer: identifyDataServer(reading, { programs, listeners }) ?? (isComplete ? undefined : 'unknown'),
     hasOutsideData: listOutsideData(guest, listShares({ mounts, fstab })).length > 0,
     sharesVolume: listVolumeSharers(guest, cluster).length > 0,
+    save: await predictSave(guest, cluster, runtime),
     appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,
     recipe:
       (system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined) ??
       (await findApplicationRecipe(services, first.docker.known && valueOrDefault(first.docker.value, []).length > 0, hostShell)),
   };
+}
+
+async function predictSave(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  runtime: Runtime,
+): Promise<NonNullable<GuestProfile['inside']>['save']> {
+  if ((await predictRollbackSave(guest, { backup: false }, cluster, runtime)).kind !== 'none') return 'quick';
+  return guest.config.known && listUnsavedVolumes(guest.kind, guest.config.value).length === 0 ? 'backup' : 'impossible';
 }
 
 function suggestSystemRecipe(machine: MachineToPatch, system: OsRelease): RecipeSuggestion | undefined {

@@ -16,7 +16,9 @@ export function predictWayBack({ guest, inside }: GuestProfile, config: Config):
   const mayHang = inside.mayHangIfFrozen && (config.guests.patch[guest.vmid] ?? findMachineConfigByVmid(config, guest.vmid)) === undefined;
   if (snapshot !== false && inside.canSnapshot && !mayHang) {
     const holdsData = (inside.dataServer !== undefined && inside.dataServer !== 'unknown') || inside.hasOutsideData;
-    const isLimited = inside.sharesVolume || (holdsData && !isSnapshotSetByOwnEntry(config, guest));
+    const hasBackup = typeof backup === 'string' && !inside.tightStorages.includes(backup);
+    const canBeSaved = inside.save === 'quick' || (inside.save === 'backup' && hasBackup);
+    const isLimited = inside.sharesVolume || !canBeSaved || (holdsData && !isSnapshotSetByOwnEntry(config, guest));
     return snapshot === 'keep' || isLimited || lacksChecksForRollback(settings) ? 'manual-rollback' : 'automatic-rollback';
   }
   if (typeof backup === 'string') return mayHang || inside.tightStorages.includes(backup) ? 'skipped' : 'backup';

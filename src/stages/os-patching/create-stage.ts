@@ -30,7 +30,7 @@ import { hasRestartedDuringTurn, readRestartNeed } from './restart-need/restart-
 import { refreshMachineConnectionTarget } from './machine/define-step.ts';
 import { findNodeHoldForStep } from './machine/node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
-import { readKeptSnapshotNotes } from './rollback/rollback-facts.ts';
+import { listKeptSnapshotNotes } from './rollback/rollback-facts.ts';
 import { concludeGuestFailure, isDamageKnownAsUnrelated } from './rollback/rollback-result.ts';
 import { noteOutsideRollbacks } from './rollback/outside-rollbacks.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
@@ -265,10 +265,7 @@ export function createOsPatchingStage(
     hasLockWaitTimedOut: (step, context) => findLastLockWait(step, context)?.hasTimedOut === true,
     readForeignLock,
     getHealthBaseline: getRecordedBaseline,
-    afterFailure: async (step, context) => [
-      ...(await readKeptSnapshotNotes(step, context)),
-      ...(await describeKeptGuestBackup(step, context)),
-    ],
+    afterFailure: async (step, context) => [...listKeptSnapshotNotes(step, context), ...(await describeKeptGuestBackup(step, context))],
     deleteDownloads: deleteMachineDownloads,
     locateMachine: refreshMachineConnectionTarget,
     readRestartNeed,

@@ -29,7 +29,7 @@ test('verifies such a guest before the nodes when no node has begun, but does no
   const { log, snapshots } = await resumeWithBrokenGuest('paused-between-the-upgrade-and-the-restart-of-a-guest');
   assert.match(
     log,
-    /vm 121 \(sql\): failed, .*\(probably 13 min \d+ s old, .*proxroll rollback 121 --snapshot proxroll-[^]*pve2, before its upgrade/,
+    /vm 121 \(sql\): failed, .*\(probably 12 min \d+ s old, .*proxroll rollback 121 --snapshot proxroll-[^]*pve2, before its upgrade/,
   );
   assert.doesNotMatch(log, /roll-back/);
   assert.deepEqual(snapshots, ['proxroll-20260301-0400-0a84']);

@@ -245,7 +245,7 @@ function findKeptSnapshot(step: MachineStep, context: RunContext): string | unde
 }
 
 /** Like `describeKeptGuestSnapshot`, with the reason why the rollback is the owner's. */
-export function readKeptSnapshotNotes(step: MachineStep, context: RunContext): readonly Cause[] {
+export function listKeptSnapshotNotes(step: MachineStep, context: RunContext): readonly Cause[] {
   return [...listRollbackLimitNotes(step, context), ...describeKeptGuestSnapshot(step, context)];
 }
 

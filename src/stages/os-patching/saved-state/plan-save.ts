@@ -5,7 +5,7 @@ import { findProtectionShortage, findUnusableBackupStorage, listVolumesLeftOut }
 import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/disruption/dependencies.ts';
 import { canRollBackPastSnapshot } from '../../../gates/rollback/save-before-rollback.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
-import type { GuestFacts } from '../../../model/guests/guest.ts';
+import type { GuestConfig, GuestFacts, GuestKind } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { listBackupOmissions } from '../../../model/plan/protection.ts';
 import { toMissingSave, type AssessedSave } from '../../../model/plan/rollback-save.ts';
@@ -102,9 +102,13 @@ function predictSaveByBackup(guest: GuestFacts, { backup: storage }: Settings, c
   if (unusable !== undefined) return toMissingSave(unusable);
   if (listStoragesServedByMachine(guestToMachineIdentity(guest), cluster).includes(storage))
     return { kind: 'none', why: `it serves its own backup storage ${storage}`, remedy: 'name another storage in its setting backup' };
-  // A rollback leaves the node's own folders and devices alone.
-  const volumes = guest.config.value.volumes.filter((volume) => volume.storage !== undefined);
-  return { kind: 'backup', storage, leftOut: listVolumesLeftOut(guest.kind, { ...guest.config.value, volumes, mapped: [], needs: [] }) };
+  return { kind: 'backup', storage, leftOut: listUnsavedVolumes(guest.kind, guest.config.value) };
+}
+
+/** Lists what a rollback resets and a backup lacks. It leaves the node's own folders and devices alone. */
+export function listUnsavedVolumes(kind: GuestKind, config: GuestConfig): readonly string[] {
+  const volumes = config.volumes.filter((volume) => volume.storage !== undefined);
+  return listVolumesLeftOut(kind, { ...config, volumes, mapped: [], needs: [] });
 }
 
 function findStorageRow({ node }: GuestFacts, storage: string, { storages }: ClusterState): StorageFacts | undefined {
