@@ -4,9 +4,11 @@
  */
 import { listGuestVolumes } from '../../../sim/cluster/pools.ts';
 import { simulatedPrograms } from '../../../sim/commands/index.ts';
+import { simulatedZfsSaveScripts } from '../../../sim/commands/storage/zfs-save.ts';
 import { SimProcess, type SimProgram } from '../../../sim/hosts/process.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import type { World } from '../../../sim/world/world.ts';
+import type { Argv } from '../../../src/ports/shell.ts';
 import type { CommandOutcome } from '../../command.ts';
 import { chunkBytes, type RealPool } from './real-pool.ts';
 import { poolName } from './setup.ts';
@@ -21,6 +23,8 @@ export class AttachedPool {
   readonly disagreements: string[] = [];
   /** A guest that is not patched, and writes a little after each write of an upgrade. */
   bystander: string | undefined;
+  /** Surrounds each command that runs in the emulated host. */
+  intercept: (argv: Argv, run: () => Promise<CommandOutcome>) => Promise<CommandOutcome> = (_argv, run) => run();
   readonly clock: VirtualClock;
   readonly #replaced = new Map<string, SimProgram | undefined>();
   /** A run may poll for half an hour of simulated time, and the real pool's answers last until it is changed. */
@@ -40,6 +44,14 @@ export class AttachedPool {
       this.#replaced.set(name, simulated);
       Object.assign(simulatedPrograms, { [name]: (process: SimProcess) => this.#enqueue(() => this.#run(process, simulated)) });
     }
+    const shell = simulatedPrograms['sh'];
+    this.#replaced.set('sh', shell);
+    Object.assign(simulatedPrograms, {
+      sh: (process: SimProcess) => {
+        const simulated = simulatedZfsSaveScripts.get(process.argv[2] ?? '');
+        return simulated === undefined ? shell?.(process) : this.#runScript(process, simulated);
+      },
+    });
     if (!writesUpgrades) return;
     for (const { volume } of world.guests.all.flatMap((guest) => listGuestVolumes(world, guest))) {
       const write = volume.write.bind(volume);
@@ -73,15 +85,29 @@ export class AttachedPool {
   async #run(process: SimProcess, simulated: SimProgram | undefined): Promise<number> {
     const { argv, node } = process;
     const command = argv.join(' ');
-    const answer = this.#answers.get(command) ?? (await this.real.host.try(argv, { timeoutMs: 120_000 }));
-    this.#answers.set(command, answer);
-    const { exitCode, stdout, stderr } = answer;
-    process.write(stdout);
-    process.err(...stderr.split('\n').slice(0, -1));
+    const exitCode = await this.#forward(process);
     if (!changePattern.test(command)) return exitCode;
     if (exitCode === 0 && (await simulated?.(new SimProcess(this.world, node, argv, ''))) !== 0) this.disagreements.push(command);
     await this.#followUsage();
     return exitCode;
+  }
+
+  /** The simulated script takes time, so it cannot follow while the real one keeps the clock still. */
+  async #runScript(process: SimProcess, simulated: SimProgram): Promise<number> {
+    const exitCode = await this.#enqueue(() => this.#forward(process));
+    if (exitCode === 0 && (await simulated(process)) !== 0) this.disagreements.push(process.argv.slice(3).join(' '));
+    await this.#enqueue(() => this.#followUsage());
+    return exitCode;
+  }
+
+  async #forward(process: SimProcess): Promise<number> {
+    const { argv } = process;
+    const command = argv.join(' ');
+    const answer = this.#answers.get(command) ?? (await this.intercept(argv, () => this.real.host.try(argv, { timeoutMs: 120_000 })));
+    this.#answers.set(command, answer);
+    process.write(answer.stdout);
+    process.err(...answer.stderr.split('\n').slice(0, -1));
+    return answer.exitCode;
   }
 
   async #write(volume: string, bytes: number, isUpgrade: boolean): Promise<void> {

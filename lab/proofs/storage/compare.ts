@@ -20,7 +20,8 @@ export interface Comparison {
 export async function compareSequence({ setup, steps }: Sequence, recording: SequenceRecording): Promise<readonly Comparison[]> {
   const [metadataPercents, answers] = [[...recording.metadataPercents], [...recording.answers]];
   const usage = { totalBytes: recording.totalBytes, usedBytes: 0, metadataPercent: metadataPercents.shift() ?? 0 };
-  const world = new World(buildWorldSpec(setup, usage), new VirtualClock(), new SeededRandom(0));
+  const clock = new VirtualClock();
+  const world = new World(buildWorldSpec(setup, usage, { 120: { status: 'stopped' } }), clock, new SeededRandom(0));
   const [found] = listGuestVolumes(world, world.guest(120));
   if (found === undefined) throw new Error('a sequence needs the volume of guest 120');
   found.volume.writtenBytes = (setup.volumes[0]?.dataMib ?? 0) * MiB;
@@ -29,7 +30,7 @@ export async function compareSequence({ setup, steps }: Sequence, recording: Seq
   const comparisons: Comparison[] = [];
   for (const step of steps) {
     if (typeof step === 'string') {
-      const [real, simulated] = [answers.shift(), await world.execute(found.node, toArgv(step))];
+      const [real, simulated] = [answers.shift(), await clock.drive(world.execute(found.node, toArgv(step)))];
       comparisons.push({
         command: step,
         difference: real?.command === step ? findDifference(step, real, simulated) : 'it was not recorded',
@@ -71,6 +72,8 @@ function normalize(command: string, { exitCode, stdout, stderr }: CommandOutcome
 
 function normalizeOutput(command: string, stdout: string): string {
   if (command.startsWith('zfs holds')) return stdout.replace(/\t\w{3} \w{3} [ \d]\d [ \d]\d:\d\d \d{4}$/gm, '\tTIME');
+  // The simulator lists only the datasets that proxroll looks for.
+  if (command.includes(' -d1 ')) return stdout.replace(/^(?!tank\/proxroll-save-).*\n/gm, '');
   if (command.includes('createtxg')) {
     const groups = [...new Set(stdout.match(/(?<=^\S+\t)\d+/gm))];
     return stdout.replace(/(?<=^\S+\t)\d+/gm, (group) => `group ${groups.indexOf(group) + 1}`);

@@ -13,7 +13,8 @@ import { runTrial, type TrialResult } from './run-trial.ts';
 import { sequences, type Sequence } from './sequences.ts';
 import { trials } from './trials.ts';
 import { runRestartCase, restartCases } from './restarts.ts';
-import { runSavedWritesTrial, savedWritesTrials } from './saved-writes.ts';
+import { runSavedWritesTrial } from './run-saved-writes.ts';
+import { savedWritesTrials } from './saved-writes.ts';
 
 export async function prepareStorageImage(): Promise<VmImage> {
   return prepareVmImage([await prepareZfsLayer()]);
@@ -39,6 +40,10 @@ export async function proveStorage({ folder }: LabRun, { only, record }: LabRequ
       console.log(formatVerdicts(found));
       verdicts.push(...found);
     }
+  } catch (error) {
+    // A kernel panic ends QEMU, and the failed command cannot say why.
+    if (!host.isOn) console.log((await host.readConsole()).slice(-8_000));
+    throw error;
   } finally {
     await host.stop();
   }

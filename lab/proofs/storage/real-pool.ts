@@ -41,16 +41,24 @@ export abstract class RealPool {
     return exitCode !== 0 ? 'missing' : stdout === 'original' ? 'original' : 'changed';
   }
 
+  async restartAfterPowerCut(): Promise<void> {
+    await this.host.cutPower();
+    await this.host.boot();
+    await this.activate();
+  }
+
   abstract readUsage(): Promise<PoolUsage>;
   /** Lets other guests write or free data. With `keepsWriting`, one of them has more writes queued. */
   abstract useTo(percent: number, keepsWriting?: boolean): Promise<void>;
   /** Makes a thin pool's metadata read-only, or suspends a ZFS pool. */
   abstract makeUnhealthy(): Promise<void>;
   abstract destroy(): Promise<void>;
+  /** Returns the path of the device or file with a volume's data. */
+  abstract open(volume: string): Promise<string>;
   protected abstract createEmpty(): Promise<void>;
   protected abstract createVolume(volume: VolumeSetup): Promise<void>;
-  /** Returns the path of the device or file with a volume's data. */
-  protected abstract open(volume: string): Promise<string>;
+  /** Does for the pool what a node does when it boots. */
+  protected abstract activate(): Promise<void>;
 
   /** Runs one of this proof's fixed scripts. */
   protected script(text: string, ...values: readonly (string | number)[]): Promise<string> {
@@ -136,12 +144,6 @@ export class RealThinPool extends RealPool {
     return this.useMetadataTo(110);
   }
 
-  async restartAfterPowerCut(): Promise<void> {
-    await this.host.cutPower();
-    await this.host.boot();
-    await this.host.run(['vgchange', '-ay', 'pve']);
-  }
-
   async destroy(): Promise<void> {
     await this.#freeOtherVolumes();
     await this.script('dmsetup --noudevsync remove_all; rm -rf /dev/pve /dev/mapper/pve-*; wipefs -aq /dev/vdb');
@@ -151,7 +153,8 @@ export class RealThinPool extends RealPool {
     const { sizeMib, metadataMib = 8, threshold = 100, profileThreshold } = this.setup;
     await this.host.writeFile('/etc/lvm/lvm.conf', formatLvmConfig(threshold));
     await this.script(
-      `modprobe dm_thin_pool
+      `sync --file-system /etc/lvm
+      modprobe dm_thin_pool
       udevadm control --stop-exec-queue
       echo 1 >/sys/module/dm_thin_pool/parameters/no_space_timeout
       pvcreate -ffy --setphysicalvolumesize "$1"m /dev/vdb
@@ -170,7 +173,11 @@ export class RealThinPool extends RealPool {
     await this.host.run(['lvcreate', '-V', `${sizeMib}m`, '-n', name, '--thinpool', 'pve/tank']);
   }
 
-  protected open(volume: string): Promise<string> {
+  protected async activate(): Promise<void> {
+    await this.script('udevadm control --stop-exec-queue; vgchange -ay pve');
+  }
+
+  open(volume: string): Promise<string> {
     return Promise.resolve(`/dev/pve/${volume}`);
   }
 
@@ -183,6 +190,9 @@ export class RealThinPool extends RealPool {
     this.#ballastBytes = 0;
   }
 }
+
+const keyFile = '/root/pool-key';
+const encryptionProperties = ['encryption=on', 'keyformat=raw', `keylocation=file://${keyFile}`];
 
 export class RealZfsPool extends RealPool {
   async readUsage(): Promise<PoolUsage> {
@@ -212,6 +222,10 @@ export class RealZfsPool extends RealPool {
     await this.script(scripts[addition], `tank/${volume}`, name, `tank/clone-of-${volume}`);
   }
 
+  async changeKey(): Promise<void> {
+    await this.script('head -c 32 /dev/urandom >"$1"; zfs change-key tank', keyFile);
+  }
+
   /** The pool's only disk fails. It cannot be destroyed afterwards. */
   async makeUnhealthy(): Promise<void> {
     await this.script(`dmsetup wipe_table --noflush --nolockfs zfs-disk
@@ -228,22 +242,40 @@ export class RealZfsPool extends RealPool {
   }
 
   protected async createEmpty(): Promise<void> {
+    await this.#createDisk();
+    if (this.setup.encryption !== undefined) await this.script('head -c 32 /dev/urandom >"$1"', keyFile);
+    await this.script(
+      `zpool create -f -o ashift=12 -o cachefile=none -O compression=off -O atime=off "$@" tank /dev/mapper/zfs-disk
+      zfs create -o mountpoint=none tank/other`,
+      ...(this.setup.encryption === 'pool' ? encryptionProperties.flatMap((property) => ['-O', property]) : []),
+    );
+  }
+
+  protected async activate(): Promise<void> {
+    await this.#createDisk();
+    await this.host.run(['zpool', 'import', '-fl', '-d', '/dev/mapper/zfs-disk', 'tank']);
+  }
+
+  async #createDisk(): Promise<void> {
     await this.script(
       `modprobe zfs
       udevadm control --start-exec-queue
-      dmsetup create zfs-disk --table "0 $1 linear /dev/vdc 0"
-      zpool create -f -o ashift=12 -o cachefile=none -O compression=off -O atime=off tank /dev/mapper/zfs-disk
-      zfs create -o mountpoint=none tank/other`,
+      dmsetup create zfs-disk --table "0 $1 linear /dev/vdc 0"`,
       this.setup.sizeMib * 2048,
     );
   }
 
   protected async createVolume({ name, sizeMib, isThick = false }: VolumeSetup): Promise<void> {
-    const size = name.startsWith('subvol') ? ['-o', `refquota=${sizeMib}m`] : [...(isThick ? [] : ['-s']), '-V', `${sizeMib}m`];
-    await this.host.run(['zfs', 'create', ...size, `tank/${name}`]);
+    const isSubvol = name.startsWith('subvol');
+    const properties = [
+      ...(isSubvol ? ['acltype=posixacl', 'xattr=sa', `refquota=${sizeMib}m`] : []),
+      ...(this.setup.encryption === 'volume' ? encryptionProperties : []),
+    ];
+    const size = isSubvol ? [] : [...(isThick ? [] : ['-s']), '-V', `${sizeMib}m`];
+    await this.host.run(['zfs', 'create', ...properties.flatMap((property) => ['-o', property]), ...size, `tank/${name}`]);
   }
 
-  protected async open(volume: string): Promise<string> {
+  async open(volume: string): Promise<string> {
     if (volume.startsWith('subvol')) return `/tank/${volume}/data`;
     await this.script('until test -b "$1"; do sleep 0.2; done', `/dev/zvol/tank/${volume}`);
     return `/dev/zvol/tank/${volume}`;

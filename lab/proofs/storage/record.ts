@@ -13,7 +13,7 @@ export function recordSequence(host: VmHost, { setup, steps }: Sequence): Promis
     const answers: RecordedAnswer[] = [];
     for (const step of steps) {
       // ZFS counts space only when it has written a transaction group.
-      if (typeof step === 'string' && step.startsWith('zfs get') && !steps.some(isMakeUnhealthy)) await pool.readUsage();
+      if (typeof step === 'string' && /^zfs (get|list -Hp -d1)/.test(step) && !steps.some(isMakeUnhealthy)) await pool.readUsage();
       if (typeof step === 'string') answers.push({ command: step, ...(await host.try(toArgv(step), { timeoutMs: 60_000 })) });
       else await perform(pool, step);
       if (typeof step === 'string' && step.startsWith('lvremove') && pool instanceof RealThinPool) await pool.waitForQueuedWrites();

@@ -43,6 +43,14 @@ const listZfsCommands = (volume: string) => ({
 const available = 'zfs get -Hp -o name,property,value available tank';
 const health = 'zpool list -H -o health tank';
 const [subvol, zvol] = [listZfsCommands('subvol-120-disk-0'), listZfsCommands('vm-120-disk-0')];
+const listSaveCommands = (volume: string) => ({
+  written: `zfs get -Hp -o name,property,value written@ours tank/${volume}`,
+  encryptionRoot: `zfs get -H -o value encryptionroot tank/${volume}`,
+  create: (reserveMib: number) => `zfs-save create proxroll-save-120 ours proxroll-save ${reserveMib * 2 ** 20} tank/${volume}`,
+  extend: `zfs-save extend proxroll-save-120 older ours 0 tank/${volume}`,
+  delete: `zfs-save delete proxroll-save-120 none none 0 tank/${volume}`,
+});
+const listSaves = 'zfs list -Hp -d1 -t filesystem -o name,used tank';
 const buildZfsPool = (name: string, isThick = false): PoolSetup => ({
   type: 'zfspool',
   sizeMib: 512,
@@ -58,6 +66,16 @@ const listZfsSpaceSteps = (zfs: typeof zvol): readonly SequenceStep[] => [
   ...[write(24), available, zfs.reservation, zfs.rollBack, available, zfs.reservation],
   ...[write(16, true), available, zfs.deleteSnapshot, available, zfs.reservation, zfs.deleteSnapshot, zfs.rollBack, zfs.list],
 ];
+
+/** The first save does not fit above its reserve. */
+function listZfsSaveSteps(volume: string): readonly SequenceStep[] {
+  const [zfs, save] = [listZfsCommands(volume), listSaveCommands(volume)];
+  return [
+    ...[`zfs snapshot tank/${volume}@older`, write(8), zfs.snapshot, write(16), save.written, save.encryptionRoot, use(75)],
+    ...[save.create(80), zfs.list, listSaves, available, use(70), save.create(16), zfs.list, listSaves, available, zfs.rollBack],
+    ...[save.extend, listSaves, available, save.delete, listSaves, available, save.delete],
+  ];
+}
 
 export const sequences: Readonly<Record<string, Sequence>> = {
   'thin-rollback': {
@@ -130,6 +148,8 @@ export const sequences: Readonly<Record<string, Sequence>> = {
       ...[subvol.list.replace('120', '999'), 'zpool list -H -o health none'],
     ],
   },
+  'zfs-save-subvol': { setup: buildZfsPool('subvol-120-disk-0'), steps: listZfsSaveSteps('subvol-120-disk-0') },
+  'zfs-save-zvol': { setup: buildZfsPool('vm-120-disk-0'), steps: listZfsSaveSteps('vm-120-disk-0') },
   'zfs-suspended': {
     setup: buildZfsPool('subvol-120-disk-0'),
     steps: [subvol.snapshot, { kind: 'make-unhealthy' }, health, subvol.list, available, subvol.reservation, subvol.rollBack],

@@ -1,4 +1,5 @@
 /** Describes a pool for both the real host and the simulator. It is called `tank`, and is `pve/tank` on LVM-thin. */
+import { zfsSaveScripts } from '../../../src/stages/os-patching/clients/zfs-save.ts';
 import type { Argv } from '../../../src/ports/shell.ts';
 
 export const poolName = 'tank';
@@ -19,6 +20,8 @@ export interface PoolSetup {
   /** `thin_pool_autoextend_threshold` in lvm.conf, and in the pool's profile. */
   readonly threshold?: number;
   readonly profileThreshold?: number;
+  /** On ZFS, whether the volumes inherit the pool's key, or each has its own. */
+  readonly encryption?: 'pool' | 'volume' | undefined;
 }
 
 export interface PoolUsage {
@@ -27,8 +30,9 @@ export interface PoolUsage {
   readonly metadataPercent: number;
 }
 
-/** Splits a command that has no quotes into its words. */
+/** Splits a command that has no quotes into its words. `zfs-save NAME` stands for that one of proxroll's scripts. */
 export function toArgv(command: string): Argv {
   const [program = '', ...words] = command.split(' ');
-  return [program, ...words];
+  const script = program === 'zfs-save' ? Object.entries(zfsSaveScripts).find(([name]) => name === words[0])?.[1] : undefined;
+  return script === undefined ? [program, ...words] : ['sh', '-c', script, program, ...words.slice(1)];
 }

@@ -4,7 +4,7 @@ import type { FaultContext } from '../../../sim/faults/fault.ts';
 import { poolFaults, type ZfsAddition } from '../../../sim/faults/pool.ts';
 import { MiB, type GuestSpec } from '../../../sim/world/spec.ts';
 import type { AttachedPool } from './attached-pool.ts';
-import { RealThinPool, RealZfsPool, type VolumeContent } from './real-pool.ts';
+import { RealZfsPool, type VolumeContent } from './real-pool.ts';
 import { poolName, type PoolSetup, type VolumeSetup } from './setup.ts';
 
 export type Disturbance = (pool: AttachedPool, context: FaultContext) => Promise<void>;
@@ -54,7 +54,7 @@ const add =
 
 const cutPower: Disturbance = (pool, context) => {
   bootFaults.losePower(['pve1']).inject(context);
-  return pool.disturb(async (real) => real instanceof RealThinPool && real.restartAfterPowerCut());
+  return pool.disturb((real) => real.restartAfterPowerCut());
 };
 
 const nothing: Disturbance = () => Promise.resolve();

@@ -62,7 +62,7 @@ async function sendAll(process: SimProcess): Promise<number> {
     const bytes = volume.getBytesSince(from, to);
     if (!(await process.wait(overheadMs + Math.ceil(bytes / bytesPerMs)))) return 1;
     if (storages.getPool(storage, node).isUnhealthy || bytes > storages.getFreeBytes(storage, node) - reserveBytes)
-      return process.fail(1, `error: the changes of ${dataset} could not be written to ${storage}/${name}`);
+      return process.fail(1, `error: the changes of ${dataset} could not be written to ${storage}/${name}, which may be out of space`);
     storages.write(storage, node, bytes, 'volume');
     save.streams.push({ from, to, bytes });
     // A stream needs its first snapshot, or another stream of the save that brings that back.
