@@ -103,6 +103,8 @@ async function patchGuest(testCase: ApplicationCase, guest: AttachedGuest, site:
   routeGuestExecCommands(cluster, world, systems);
   const config = {
     deadlines: { rejoin: rejoinMinutes },
+    // A snapshot then stays only if the update is doubtful.
+    keep_snapshot_days: 0,
     guests: { default: 'shutdown', patch: { [vmid]: { name, snapshot: true, ...testCase.settings } } },
   };
   const serviceLog = await runService(site, config).finally(() => (cluster.asked = asked));

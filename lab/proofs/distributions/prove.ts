@@ -116,7 +116,10 @@ export async function proveDistributions(labRun: LabRun, { deb, suite }: LabRequ
     ...Object.fromEntries(guests.map(({ name, recipe }) => [name, { ...settings, update: `recipe:${recipe}` }])),
     tiny: { ...settings, update: "echo 'site 2' >/www/index.html; touch /run/reboot-required" },
   };
-  await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), JSON.stringify({ guests: { patch } }));
+  await writeFile(
+    join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'),
+    JSON.stringify({ guests: { patch }, keep_snapshot_days: 0 }),
+  );
 
   const verdicts = [...(await proveBusyBoxGuest(cluster, busyBox))];
   for (const situation of runSituations) verdicts.push(...(await proveRunSituation(cluster, guests, situation)));

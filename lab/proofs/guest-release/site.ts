@@ -62,7 +62,10 @@ export async function createSite(labRun: LabRun, deb: string): Promise<Site> {
   const { host, address } = cluster.node('pve1');
   await cp(deb, join(host.root, 'root/proxroll.deb'));
   await cluster.ssh.run(address, 'dpkg --force-unsafe-io --install /root/proxroll.deb');
-  await writeFile(join(host.root, 'etc/proxroll/config.yaml'), 'guests: { default: shutdown, patch: { all: { snapshot: true } } }\n');
+  await writeFile(
+    join(host.root, 'etc/proxroll/config.yaml'),
+    'guests: { default: shutdown, patch: { all: { snapshot: true } } }\nkeep_snapshot_days: 0\n',
+  );
   return { cluster, apps, plain, mirror };
 }
 

@@ -87,7 +87,7 @@ export async function proveMachines(labRun: LabRun, { deb, suite, nodes }: LabRe
   await installProxroll(cluster, { deb });
   const config = `guests:
   default: ${isSingleNode ? 'shutdown' : 'migrate'}
-  patch: { 110: dns1, 120: web }
+  patch: { 110: { name: dns1, snapshot: false }, 120: { name: web, snapshot: false } }
 machines:
   backup: { kind: pbs, vmid: ${backup.vmid}, name: pbs }
   nas: { kind: omv, host: ${getStandaloneHostAddress('nas')} }

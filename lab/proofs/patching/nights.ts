@@ -24,7 +24,6 @@ import { prepareTools } from '../../tools.ts';
 import { readLatestJournalEntries } from '../../verification/journal.ts';
 import { formatVerdicts, printHeading, printSection } from '../../verification/report.ts';
 import { createVerdict, type Verdict } from '../../verification/verdict.ts';
-import { ageExistingBackups } from './backup-age.ts';
 import { bootGuestSystems } from './systems.ts';
 
 const [failing, vendor, healthy] = [110, 120, 130];
@@ -40,7 +39,7 @@ const patch = {
   wiki: { update: 'test -e /root/repaired' },
   notes: { snapshot: 'if-possible', backup: 'usb' },
 };
-const config = { guests: { default: 'shutdown', patch } };
+const config = { guests: { default: 'shutdown', patch }, keep_snapshot_days: 0 };
 
 export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`five nights with a broken repository and a failing command, ${suite}`);
@@ -64,7 +63,6 @@ export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): P
     expect(`night ${night}: every guest has that night's fix`, versions.join(''), new RegExp(`^(1\\.${night}){3}$`));
     const backups = world.backups.all.filter(({ owner }) => owner === 'proxroll');
     expect(`night ${night}: the guest with the bind mount keeps one backup`, backups.map(({ vmid }) => vmid).join(), /^130$/);
-    ageExistingBackups(cluster);
   };
   await installProxroll(cluster, { deb });
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), JSON.stringify(config));

@@ -45,7 +45,7 @@ export async function proveSystems(labRun: LabRun, deb: string, suite: Suite): P
   mirrorGuestPowerState(world, systems);
   routeGuestExecCommands(cluster, world, systems);
   await installProxroll(cluster, { deb });
-  const config = `guests:\n  patch:\n    180: vm\n    190: cloud\n`;
+  const config = `guests:\n  patch:\n    180: { name: vm, snapshot: false }\n    190: { name: cloud, snapshot: false }\n`;
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
   const startedMs = Date.now();
   // The boot is not awaited yet, so that `proxroll guests` runs while the agent is still down.

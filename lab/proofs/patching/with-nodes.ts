@@ -55,10 +55,11 @@ const brokenGuest: LabGuest = {
 };
 
 /** A guest that may be rolled back automatically gets a restart of its own. With `keep`, it shares the restart of its node. */
-const healthyGuestsConfig = `guests:
+const healthyGuestsConfig = `keep_snapshot_days: 0
+guests:
   by_vmid: { 130: shutdown }
   patch:
-    110: { name: dns1, checks: ['http://:${shopPort}/'] }
+    110: { name: dns1, snapshot: false, checks: ['http://:${shopPort}/'] }
     120: { name: web, snapshot: true, checks: ['http://:${shopPort}/'] }
     130: { name: mail, snapshot: keep, checks: ['http://:${shopPort}/'] }
 `;

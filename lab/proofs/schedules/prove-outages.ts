@@ -36,7 +36,7 @@ const guests = {
 } as const;
 const windows = 'daily 04:00-08:00';
 const weekConfig = {
-  guests: { patch: { 'type:ct': true } },
+  guests: { patch: { 'type:ct': { snapshot: false } } },
   // This limits the wait for the repository to one retry.
   deadlines: { drain: 1 },
   schedules: {

@@ -136,7 +136,7 @@ async function saveSchedules(cluster: LabCluster, nodeMs: number, wikiMs: number
   const formatTime = (ms: number) => new Date(ms).toISOString().slice(11, 16);
   const config = {
     time_zone: 'UTC',
-    guests: { policy: 'shutdown', patch: { 110: 'wiki', 120: 'till' } },
+    guests: { policy: 'shutdown', patch: { 110: { name: 'wiki', snapshot: false }, 120: { name: 'till', snapshot: false } } },
     schedules: {
       node: { schedule: `daily ${formatTime(nodeMs)}`, stages: ['nodes'] },
       wiki: { schedule: `daily ${formatTime(wikiMs)}`, targets: [110] },

@@ -98,7 +98,7 @@ export async function verifyNoTransientUnits(cluster: LabCluster): Promise<Verdi
 export async function verifyNoTemporaryChanges(cluster: LabCluster): Promise<Verdict> {
   const output = (await cluster.ssh.run(getFirstNodeAddress(cluster), 'proxroll changes')).trim();
   const [first, ...rest] = output.split('\n');
-  // What a rollback has saved stays for a week, and is listed below.
+  // What a rollback has saved stays until a person deletes it, and is listed below.
   const copies = output.match(/\bproxroll-\d{8}-\S+/g) ?? [];
   const listsOnlySavedStates = rest.length === 0 || (copies.length > 0 && copies.every((name) => name.endsWith('-saved')));
   return createVerdict(
