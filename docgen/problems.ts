@@ -48,7 +48,7 @@ A \`blocker\` prevents a run, and pauses one that is in progress before its next
 
 | shown as | meaning | ends when |
 | --- | --- | --- |
-| needs repair | a run left the machine broken or unverified, a service failed soon afterwards, or a guest obeyed its shutdown too late and is off | everything works as before that run, or you run \`proxroll updates NAME --accept\` |
+| needs repair | a run left the machine broken or unverified, a service failed soon afterwards, a rollback is unfinished, or a guest obeyed its shutdown too late and is off | everything works as before that run, or you run \`proxroll updates NAME --accept\` |
 | got worse, may have got worse | a node has [trouble on its new kernel](#node-health) | it is repaired or rolled back, or all nodes run that kernel |
 | update failed | the update failed, and may have been rolled back | an update succeeds with all security fixes, or nothing is pending |
 | rolled back on request | you took back a security fix or an \`update\` command | an update succeeds with all security fixes, or nothing is pending |
@@ -56,7 +56,7 @@ A \`blocker\` prevents a run, and pauses one that is in progress before its next
 | not patched | a fault, such as a full disk or an internet outage, made a run skip it | a run does that work, or nothing is pending |
 | security fix overdue | a fix has outlasted the run that should have brought it, or has no run to wait for | the fix is in use, or you hold or exclude the machine |
 | broken repository | one of its repositories cannot be used | its package lists refresh without an error |
-| copy not deleted | a snapshot or backup of proxroll's is left over | it is gone |
+| copy not deleted | a snapshot or backup of proxroll's is left over, or a guest's [saves](commands.md#saves) keep it from migrating or lie on a storage that runs short | it is gone, or no longer in the way |
 
 If you no longer want a broken service, disable it and run \`systemctl reset-failed\`.
 

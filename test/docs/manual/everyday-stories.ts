@@ -112,6 +112,20 @@ export const everydayStories: readonly Story[] = [
     },
   },
   {
+    page: 'how-to/add-a-guest.md',
+    title: 'a guest that the backup job excludes is backed up once its storage is named',
+    site: { ...site, backupJobs: (site.backupJobs ?? []).map((job) => ({ ...job, exclude: [103] })) },
+    async play(owner) {
+      await setUp(owner);
+      assert.doesNotMatch(await owner.type('proxroll plan jellyfin'), /backup to usb-backup first/);
+      await owner.follow(4);
+      assert.match(await owner.type('proxroll plan jellyfin'), /backup to usb-backup first/);
+      await finishWithoutAlarm(owner);
+      assert.deepEqual(listPending(owner), {});
+      assert.match(await owner.type('proxroll changes'), /usb-backup:backup\/vzdump-lxc-103-/);
+    },
+  },
+  {
     page: 'how-to/leave-a-guest-out.md',
     title: 'a guest and a tag are left out without reminders',
     site: { ...site, guests: { ...site.guests, 106: container('legacy', {}, { tags: ['frozen'] }) } },

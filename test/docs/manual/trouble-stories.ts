@@ -1,11 +1,12 @@
 /** The how-tos for something that has gone wrong. */
 import assert from 'node:assert/strict';
 import type { Owner } from './owner.ts';
-import { buildCluster, buildServer, getGuest, getSystem, isServiceRunning, lastDay } from './sites.ts';
+import { buildCluster, buildServer, container, getGuest, getSystem, isServiceRunning, lastDay } from './sites.ts';
 import { listKernels, listPending, newKernel, oldKernel, setUp } from './sites.ts';
 import type { Story } from './story.ts';
 
 const postgresUnit = 'postgresql@17-main.service';
+const brokenVaultwarden = { vaultwarden: { losesServices: ['vaultwarden.service'] } };
 
 async function setUpAndSleep(owner: Owner): Promise<void> {
   await setUp(owner);
@@ -30,7 +31,7 @@ export const troubleStories: readonly Story[] = [
   {
     page: 'how-to/guest-is-down.md',
     title: 'a guest with snapshot: keep stays down with its snapshot',
-    site: buildServer({ vaultwarden: { losesServices: ['vaultwarden.service'] } }),
+    site: buildServer(brokenVaultwarden),
     async play(owner) {
       await setUp(owner);
       await owner.follow(3);
@@ -55,17 +56,32 @@ export const troubleStories: readonly Story[] = [
   },
   {
     page: 'how-to/get-data-back.md',
-    title: 'the commands open the saved state, which stays for a week',
-    site: buildServer({ vaultwarden: { losesServices: ['vaultwarden.service'] } }),
+    title: 'the commands open a saved snapshot, which stays until it is deleted',
+    site: buildServer(brokenVaultwarden),
     async play(owner) {
       await setUpAndSleep(owner);
-      const [saved = assert.fail('nothing was saved')] = /proxroll-[\w-]+-saved/.exec(await owner.follow(1)) ?? [];
-      await owner.waitUntil(11);
-      assert.ok(getGuest(owner, 'vaultwarden').snapshots.includes(saved));
-      const [run = ''] = /\d{8}-\d{4}-\w{4}/.exec(saved) ?? [];
-      assert.ok((await owner.type(`proxroll report ${run}`)).includes(`_${saved}`));
       await owner.waitUntil(lastDay);
+      const [saved = assert.fail('nothing was saved')] = /proxroll-[\w-]+-saved/.exec(await owner.follow(1)) ?? [];
+      assert.ok(getGuest(owner, 'vaultwarden').snapshots.includes(saved));
+      await owner.follow(3);
       assert.ok(!getGuest(owner, 'vaultwarden').snapshots.includes(saved));
+    },
+  },
+  {
+    page: 'how-to/get-data-back.md',
+    title: 'a save on ZFS needs no backup storage, and keeps its snapshot until it is deleted',
+    site: {
+      nodes: { pve1: {} },
+      storages: { 'local-zfs': { type: 'zfspool', content: 'images,rootdir' }, shared: { nodes: [] } },
+      guests: { 102: container('vaultwarden', brokenVaultwarden.vaultwarden, { storage: 'local-zfs' }) },
+    },
+    async play(owner) {
+      await setUpAndSleep(owner);
+      await owner.waitUntil(lastDay);
+      const [, snapshot = assert.fail('nothing was saved')] = /origin=\S+@([\w-]+)/.exec(await owner.follow(2)) ?? [];
+      assert.ok(getGuest(owner, 'vaultwarden').snapshots.includes(snapshot));
+      await owner.type('proxroll saves vaultwarden --delete');
+      assert.ok(!getGuest(owner, 'vaultwarden').snapshots.includes(snapshot));
     },
   },
   {
