@@ -56,9 +56,9 @@
 
 #   Guests to patch, by selector: `{type:ct: {snapshot: true}, 110: dns1, tag:frozen: false}`. `true` or any
 #   setting selects them, including guests created later, and `false` or `never` excludes them. `proxroll setup`
-#   adds entries for new guests. With `snapshot: true`, a guest that its update breaks is rolled back, which
-#   discards up to 30 minutes of its data. `snapshot: keep` leaves that to you. Further settings include
-#   `backup`, `checks` and `update`. See `docs/guest-updates.md`.
+#   adds entries for new guests. By default, a guest that its update breaks is saved and then rolled back to a
+#   snapshot. `snapshot: keep` leaves that to you. Further settings include `backup`, `checks` and `update`. See
+#   `docs/guest-updates.md`.
 #   (mapping to a value in one of several formats)
 #  patch: {}
 
