@@ -1,4 +1,4 @@
-/** A node runs one backup at a time, and on ZFS only a backup can save a guest before its rollback. */
+/** A node runs one backup at a time, and only a backup can save a guest on both ZFS and LVM-thin before its rollback. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestSpec } from '../../sim/world/spec.ts';
@@ -11,12 +11,22 @@ guests.patch: { type:ct: { snapshot: if-possible, backup: usb } }
 schedules: { nightly: { schedule: [daily 03:00], targets: [type:ct] } }`;
 
 async function install(others: Readonly<Record<number, GuestSpec>> = {}) {
-  const guests = {
+  const specs: Record<number, GuestSpec> = {
     110: { ...container('wiki', 'pve1'), storage: 'tank' },
     200: { kind: 'qemu', name: 'win', on: 'pve1', storage: 'tank', backupMs: 60 * minuteMs },
     ...others,
+  };
+  const guests = Object.fromEntries(
+    Object.entries(specs).map(([vmid, spec]) => [
+      vmid,
+      spec.kind === 'lxc' ? { ...spec, config: { mp0: `thin:vm-${vmid}-disk-1,mp=/srv,backup=1,size=1G` } } : spec,
+    ]),
+  );
+  const storages = {
+    tank: { type: 'zfspool', content: 'images,rootdir' },
+    thin: { type: 'lvmthin', content: 'images,rootdir' },
+    usb: { type: 'dir', content: 'backup' },
   } as const;
-  const storages = { tank: { type: 'zfspool', content: 'images,rootdir' }, usb: { type: 'dir', content: 'backup' } } as const;
   const site = await installUnattended({ nodes: { pve1: {} }, storages, guests }, '', settings);
   const { world, repositories } = site;
   const getInside = (vmid: number) => world.guest(vmid).inside ?? assert.fail();

@@ -1,4 +1,4 @@
-/** Tests `proxroll rollback GUEST` for a container on ZFS whose save takes hours. */
+/** Tests `proxroll rollback GUEST` for a container on ZFS and LVM-thin, whose save is a backup that takes hours. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gib } from '../../../src/model/text/format.ts';
@@ -7,10 +7,15 @@ import { buildContainer, NightlySite, securityFix } from '../../engine/records/n
 /** The container holds a quarter of its disk's size, and proxroll expects 200 MiB per second. */
 async function patchOvernight(diskGib: number, backupMinutes: number) {
   const guests = {
-    110: buildContainer('photos', { pending: [securityFix] }, { diskBytes: diskGib * gib, backupMs: backupMinutes * 60_000 }),
+    110: buildContainer(
+      'photos',
+      { pending: [securityFix] },
+      { diskBytes: diskGib * gib, backupMs: backupMinutes * 60_000, config: { mp0: 'thin:vm-110-disk-1,mp=/srv,backup=1,size=1G' } },
+    ),
   };
   const storages = {
     zfs: { type: 'zfspool', content: 'images,rootdir', totalBytes: 16_000 * gib },
+    thin: { type: 'lvmthin', content: 'images,rootdir' },
     usb: { type: 'dir', content: 'backup', totalBytes: 16_000 * gib },
   } as const;
   const config = 'guests.patch: { all: { snapshot: true, backup: usb } }\nkeep_snapshot_days: 3';
