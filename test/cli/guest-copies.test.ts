@@ -87,7 +87,11 @@ test('snapshots and backups count together', async () => {
 });
 
 test("the user's weekly retention keeps each of their Saturdays", async () => {
-  const { program, world, run } = await createSite('snapshot: false, backup: usb', {}, { backup: { storage: 'usb', ageMs: 26 * 3_600_000 } });
+  const { program, world, run } = await createSite(
+    'snapshot: false, backup: usb',
+    {},
+    { backup: { storage: 'usb', ageMs: 26 * 3_600_000 } },
+  );
   for (let week = 0; week < 3; week++) {
     await run(works);
     await program.clock.pass(5 * dayMs);
@@ -101,7 +105,9 @@ test("the user's weekly retention keeps each of their Saturdays", async () => {
 });
 
 test('a backup that cannot be deleted is unprotected and reported, and no third one is made until it is gone', async () => {
-  const { program, world, run, listOwn, listDays, readProblem } = await createSite('snapshot: false, backup: usb', { refusesDeletion: true });
+  const { program, world, run, listOwn, listDays, readProblem } = await createSite('snapshot: false, backup: usb', {
+    refusesDeletion: true,
+  });
   assert.match(await run(works, works), /could not be deleted: permission check failed/);
   assert.match((await program.calls(['plan'])).out, /may get no snapshot or backup/);
   assert.match(await run(works), /was not started.*would pile up.*Datastore.Prune/);

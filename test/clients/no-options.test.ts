@@ -92,11 +92,14 @@ import {
   zfsReservationQuery,
   zfsAvailableQuery,
   zfsDataSizeQuery,
+  zfsEncryptionRootQuery,
   zfsHoldsQuery,
   zfsPoolHealthQuery,
   zfsSnapshotsQuery,
   zfsUsedReservationQuery,
+  zfsWrittenSinceQuery,
 } from '../../src/stages/os-patching/clients/zfs.ts';
+import { createZfsSaveArgv, extendZfsSaveArgv, zfsSavesQuery } from '../../src/stages/os-patching/clients/zfs-save.ts';
 import { deviceRolesQuery } from '../../src/stages/pve/clients/boot/kernel-devices.ts';
 import { earlierKernelErrorsQuery, earlierKernelWarningsQuery } from '../../src/stages/pve/clients/boot/kernel-log.ts';
 import { mountFromFstabCommand } from '../../src/clients/linux/share-mounts.ts';
@@ -140,6 +143,15 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   zfsUsedReservationQuery: [zfsUsedReservationQuery],
   zfsDataSizeQuery: [zfsDataSizeQuery],
   exclusionFilesQuery: [(word) => restore.exclusionFilesQuery([word])],
+  zfsEncryptionRootQuery: [zfsEncryptionRootQuery],
+  zfsWrittenSinceQuery: [(word) => zfsWrittenSinceQuery(word, 'before'), (word) => zfsWrittenSinceQuery('tank/a', word)],
+  zfsSavesQuery: [zfsSavesQuery],
+  createZfsSaveArgv: [
+    (word) => createZfsSaveArgv({ name: word, datasets: ['tank/a'] }, 'before', 0),
+    (word) => createZfsSaveArgv({ name: 'save', datasets: [word] }, 'before', 0),
+    (word) => createZfsSaveArgv({ name: 'save', datasets: ['tank/a'] }, word, 0),
+  ],
+  extendZfsSaveArgv: [(word) => extendZfsSaveArgv({ name: 'save', datasets: ['tank/a'] }, 'before', word, 0)],
   zfsAvailableQuery: [zfsAvailableQuery],
   zfsHoldsQuery: [zfsHoldsQuery],
   zfsPoolHealthQuery: [zfsPoolHealthQuery],
@@ -333,6 +345,7 @@ const wordless = new Set([
     'mountOptionsQuery',
     'vmConnectionKeysQuery',
     'containerFeaturesQuery',
+    'describeSnapshotCommand',
     'guestSnapshotsQuery',
     'guestSnapshotStateQuery',
     'snapshotVolumesQuery',
