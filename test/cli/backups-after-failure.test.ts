@@ -6,7 +6,7 @@ import { SimulatedProgram } from './simulated-program.ts';
 
 const service = 'jellyfin.service';
 const needsRestart = { pending: [{ name: 'dbus', from: '1', to: '2' }] };
-const configure = (more = '') => `guests.patch: { type:ct: { backup: usb, update: update-app${more} } }`;
+const configure = (more = '') => `guests.patch: { type:ct: { snapshot: false, backup: usb, update: update-app${more} } }`;
 const media: GuestSpec = { kind: 'lxc', name: 'media', on: 'pve1', storage: 'zfs', backup: 'none' };
 
 function makeProgram(inside: GuestSpec['inside'], config = configure()): Promise<SimulatedProgram> {

@@ -33,7 +33,7 @@ for (const [system, recipe, port] of [
 ] as const)
   test(`suggests a line that gets ${system} planned`, async () => {
     const program = await open('guests: { patch: { 115: app } }', { system });
-    const settings = `upgrade: command, update: 'recipe:${recipe}', snapshot: if-possible, checks: ['tcp://:${port}']`;
+    const settings = `upgrade: command, update: 'recipe:${recipe}', checks: ['tcp://:${port}']`;
     const line = `guests.patch.115: { name: app, ${settings} }`;
     assert.ok((await read(program, 'plan')).includes(`{ ${settings} }`));
     const skipped = await read(program, 'guests');

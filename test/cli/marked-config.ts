@@ -35,7 +35,7 @@ export function buildMarkedConfig(mark: Mark, variant: ConfigVariant): Readonly<
     guests: {
       policy: { [`tag:${mark('policy')}`]: 'migrate', [`pool:${mark('pool')}`]: 'leave' },
       patch: {
-        110: { name: mark('guest'), ...patching('guest') },
+        110: { name: mark('guest'), snapshot: false, ...patching('guest') },
         112: mark('plain'),
         [mark('named')]: true,
         [`tag:${mark('enrol')}`]: true,

@@ -11,7 +11,7 @@ import { toReadableNotification } from '../../src/model/notifications/layout.ts'
 const plainUpdate = { name: 'libssl3t64', source: 'openssl', from: '3.5.1-1', to: '3.5.1-1+deb13u1', origin: 'Debian:13.2/stable' };
 const pointReleaseFix = { ...plainUpdate, changelog: ['CVE-2026-1111'] };
 const securityFix = { ...plainUpdate, origin: 'Debian-Security:13/stable-security' };
-const patchShop = 'guests.patch: { 110: shop }\n';
+const patchShop = 'guests.patch: { 110: { name: shop, snapshot: false } }\n';
 const approvedPlans = 'timer: approved-plans\n';
 
 function createProgram(inside: OsSpec, config = patchShop, node: NodeSpec = {}): Promise<SimulatedProgram> {

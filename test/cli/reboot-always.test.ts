@@ -7,7 +7,7 @@ import { SimulatedProgram } from './simulated-program.ts';
 
 const plain: PackageSpec = { name: 'tzdata', from: '1', to: '2', origin: 'Debian:13.2/stable' };
 const library: PackageSpec = { name: 'libssl3t64', from: '3.5.1-1', to: '3.5.1-2', origin: 'Debian-Security:13/stable-security' };
-const always = 'guests: { policy: shutdown, patch: { web: { reboot: always } } }\n';
+const always = 'guests: { policy: shutdown, patch: { web: { snapshot: false, reboot: always } } }\n';
 
 function createProgram(config: string, guest: Partial<GuestSpec> = {}, node: NodeSpec = {}): Promise<SimulatedProgram> {
   const web = { kind: 'lxc', name: 'web', on: 'pve2', inside: { pending: [plain] }, ...guest } as const;
@@ -21,7 +21,7 @@ function createProgram(config: string, guest: Partial<GuestSpec> = {}, node: Nod
 const countStops = ({ world }: SimulatedProgram) => world.log.entries.filter(({ event }) => event.type === 'guest.stopped').length;
 
 test('announces and restarts a guest after each upgrade, but not without one', async () => {
-  const program = await createProgram('guests: { patch: { web: true } }\n');
+  const program = await createProgram('guests: { patch: { web: { snapshot: false } } }\n');
   const { digest } = JSON.parse(await runCommand(program, 'plan --json'));
   program.config = always;
   assert.match(await runCommand(program, 'plan'), /ct 120 \(web\) .*restart \(reboot: always\)/);

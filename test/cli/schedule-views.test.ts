@@ -254,7 +254,7 @@ test('the card of the next run shows only that schedule, and starts it outside i
 });
 
 test('a run that skips a broken guest is no success of its schedule, until the guest is repaired', async () => {
-  const site = await createSite();
+  const site = await createSite('', '', '', '{ all: { snapshot: false } }');
   const { wiki, fireTimer, type, readSchedules, readMetrics } = site;
   wiki.apt.failing.add('nano');
   assert.deepEqual([await fireTimer('2026-03-02T03:00'), await fireTimer('2026-03-03T03:00')], [6, 0]);

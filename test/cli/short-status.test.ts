@@ -47,7 +47,7 @@ test('four problems take at most 40 lines, and each keeps its command', async ()
   );
   assert.deepEqual(
     lines.filter((line) => line.startsWith('    ')).map((line) => line.trim().replace(/-2026\S+$/, '')),
-    ['proxroll rollback 200 --snapshot usb:backup/vzdump-lxc-200', 'proxroll updates 203', 'proxroll reject --lift --machine 203'],
+    ['proxroll rollback 200 --snapshot usb:backup/vzdump-lxc-200', 'proxroll saves 203', 'proxroll reject --lift --machine 203'],
   );
 });
 

@@ -15,7 +15,8 @@ test('the plan says which guests get a snapshot, and how each is rolled back', a
       },
     },
     ownNode: 'pve1',
-    config: 'guests: { patch: { type:ct: { snapshot: true }, db: { snapshot: keep }, pool:lab: { snapshot: false } } }',
+    config:
+      'keep_snapshot_days: 0\nguests: { patch: { type:ct: { snapshot: true }, db: { snapshot: keep }, pool:lab: { snapshot: false } } }',
   });
   const { out } = await program.calls(['plan', '--stage', 'guests']);
   const text = out.replaceAll(/\s+/g, ' ').replaceAll(' may restart (if old code of curl is still in use after the upgrade)', ' RESTART');

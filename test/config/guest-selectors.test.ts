@@ -128,7 +128,7 @@ test('names the entry that may give a setting to a guest whose tags are unknown'
 
 test('a guest under machines takes nothing from guests.patch', () => {
   const config = load('guests.patch: {all: {snapshot: true, update: x}}\nmachines: {dns: {kind: linux, vmid: 110, name: pihole}}');
-  assert.deepEqual([getGuestSettings(config, pihole).snapshot, getGuestSettings(config, pihole).update], [false, undefined]);
+  assert.deepEqual([getGuestSettings(config, pihole).snapshot, getGuestSettings(config, pihole).update], ['if-possible', undefined]);
 });
 
 test('names the entries that disagree, and an entry that ends the conflict', () => {

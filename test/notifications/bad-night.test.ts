@@ -115,7 +115,7 @@ test('a bad night begins with what is down, and fits into a push of 60 words and
     assert.match(text, /pihole was not patched\.[^]*\n {4}proxroll report RUN/);
     assert.doesNotMatch(text, /;|UTC|remaining:|next:|minecraft|cluster/);
   }
-  assert.match(mail, /kept until 03:\d\d on 9 Mar\. If you miss any, see:\n {4}proxroll updates 104/);
+  assert.match(mail, /kept until you delete it\. If you miss any, see:\n {4}proxroll saves 104/);
   assert.match(mail, /\n2 guests were patched\.\n\nproxroll wrote this/);
   assert.deepEqual(listPriorities(message), [5, 8, false, undefined]);
 });

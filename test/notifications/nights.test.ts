@@ -169,7 +169,7 @@ test('a guest that misses its backup storage while a node is known to be off wai
       },
       guests: { 110: buildContainer('wiki'), 111: buildContainer('nas', {}, { on: 'pve3' }) },
     },
-    `${nightly}\nguests.patch: { type:ct: true, wiki: { backup: nas } }`,
+    `${nightly}\nguests.patch: { type:ct: true, wiki: { snapshot: false, backup: nas } }`,
   );
   program.world.boot.cutPower(program.world.node('pve3'), 'power', false);
   await passNight(2);
@@ -196,7 +196,7 @@ test('a tag that loses its last guest is an open problem of its schedule, unlike
 test('a failing package script is one error', async () => {
   const { passNight, refresh, listSubjects } = await createSite(
     { guests: { 110: buildContainer('wiki', { pending: [securityFix], failing: [securityFix.name] }) } },
-    `${nightly}\nguests.patch: { wiki: true }`,
+    `${nightly}\nguests.patch: { wiki: { snapshot: false } }`,
   );
   await passNight(2);
   await refresh(2);

@@ -41,8 +41,12 @@ test('updates shows the problems in its table, and all steps for one machine', a
 test('changes lists exactly the snapshots that are left', async () => {
   const { out } = await program.calls(['changes']);
   const listed = [...out.matchAll(/^ +pct delsnapshot \d+ (\S+)$/gm)].map(([, name]) => name);
-  assert.equal(listed.length, 2);
-  assert.deepEqual(listed, program.world.guest(202).snapshots);
+  assert.equal(listed.length, 4, out);
+  assert.deepEqual(
+    listed,
+    program.world.guests.all.flatMap(({ snapshots }) => snapshots),
+    out,
+  );
 });
 
 test('the problems reach the headline, the filter, the rows and the pages of the web UI', async (context) => {

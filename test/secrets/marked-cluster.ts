@@ -148,6 +148,7 @@ export const workingCluster = {
     zqserverstorage: { type: 'nfs', server: '192.0.2.6', shared: true, content: 'backup' },
     zqthin: { type: 'lvmthin' },
     zqzfs: { type: 'zfspool' },
+    zqalias: { type: 'zfspool', 'alias-of': 'zqzfs' },
     zqcustom: { type: 'zqplugin', shared: true, content: 'iso,zqcontent' },
   },
   guests: {

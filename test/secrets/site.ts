@@ -8,7 +8,7 @@ export function buildSiteConfig({ key = 'zqCheck1', login = 'zqNas1', word = 'zq
   const checks = [`http://app.example:8989/health?apikey=${key}`, 'http://:9/down?key=zqDown1'];
   return JSON.stringify({
     timer: 'approved-plans',
-    guests: { patch: { 110: { name: 'app', update: 'KEY=zqApp1 update-app "a & zqApp2"', checks } } },
+    guests: { patch: { 110: { name: 'app', snapshot: false, update: 'KEY=zqApp1 update-app "a & zqApp2"', checks } } },
     machines: { nas: { kind: 'linux', host: '192.0.2.5', update: `sshpass -p ${login} upgrade-nas` } },
     hooks: { pool: { for: 'machines', before: ['/bin/leave', '-k', word], after: ['/bin/join', '-k', word] } },
   });

@@ -68,7 +68,7 @@ test("shows a guest's history, and offers its rollback after the plan", async (c
   const press = async (fields: Record<string, string>): Promise<number> => (await page.press({ token, ...fields }, {}, 'owner@pve')).status;
   assert.equal(await press({ wish: 'plan-rollback', target: '111' }), 403);
   assert.equal(await press({ wish: 'plan-rollback', target: '110' }), 200);
-  assert.match(getPageText(await read('owner@pve')), /Plan of the rollback .*app.* Roll back ct 110 \(web0\) now\? .* since 2026-03-02/);
+  assert.match(getPageText(await read('owner@pve')), /Plan of the rollback .*app.* Roll back ct 110 \(web0\) now\? .* state of 2026-03-02/);
   assert.deepEqual(listActions(await read('auditor@pve')), []);
   const start = { wish: 'rollback', target: '110', plan: rollback.plan, snapshot: rollback.snapshot };
   assert.equal(await press(start), 200);

@@ -26,5 +26,8 @@ config: { guests: { patch: { all: { snapshot: if-possible, unlock: automatic } }
 expect: { run: finished, guests: { 120: { running: true } } }
 `);
     const text = log.join('\n');
-    assert.deepEqual([/roll-back: done/.test(text), /runs a ([\w ]+), so its rollback/.exec(text)?.[1]], [server === undefined, server]);
+    assert.deepEqual(
+      [/roll-back: done/.test(text), /left to you, because it runs a ([\w ]+)/.exec(text)?.[1]],
+      [server === undefined, server],
+    );
   });

@@ -54,7 +54,7 @@ for (const time of ['02:45', '03:01'])
   test(`an update waits for another guest's backup job at ${time}, so that its rollback can save`, async () => {
     const site = await install();
     const findNextStartMs = (afterMs: number): number => toInstantMs(afterMs < toInstantMs(11, time) ? 11 : 40, time);
-    site.world.backupJobs.add({ storage: 'usb', schedule: time, exclude: [110], findNextStartMs });
+    site.world.backupJobs.add({ storage: 'usb', schedule: time, vmids: [200], findNextStartMs });
     site.publish(110);
     site.breakAtUpgrade(110);
     await site.until(11, '08:00');

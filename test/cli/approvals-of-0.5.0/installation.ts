@@ -12,10 +12,17 @@ const library = { name: 'libssl3t64', source: 'openssl', from: '3.5.1-1', to: '3
 const securityFix = { ...library, origin: 'Debian-Security:13/stable-security' };
 const container = (name: string, update: PackageSpec): GuestSpec => ({ kind: 'lxc', name, on: 'pve1', inside: { pending: [update] } });
 
-const formatConfig = (database: string) => `timer: approved-plans\nguests.patch: { 110: dns, 111: web, 112: ${database}, 113: wiki }\n`;
+/** `snapshot: false` was the default of 0.5.0. */
+const formatConfig = (database: string) => `timer: approved-plans
+guests.patch:
+  110: { name: dns, snapshot: false }
+  111: { name: web, snapshot: false }
+  112: { name: db, snapshot: false${database} }
+  113: { name: wiki, snapshot: false }
+`;
 /** Under this configuration, the plan of 0.5.0 announces a restart of ct 111 alone. */
-export const approvedConfig = formatConfig('{ name: db, reboot: never }');
-export const laterConfig = formatConfig('db');
+export const approvedConfig = formatConfig(', reboot: never');
+export const laterConfig = formatConfig('');
 
 export function createInstallation(): Promise<SimulatedProgram> {
   const guests = {

@@ -115,7 +115,7 @@ for (const [state, upgrade, version] of [
   ['nothing to install', 'security', '1'],
 ])
   test(`leaves out the further restart of a guest with ${state}`, async () => {
-    const program = await approvePlan(world, `guests.patch: { 202: { name: web, upgrade: ${upgrade} } }`);
+    const program = await approvePlan(world, `guests.patch: { 202: { name: web, snapshot: false, upgrade: ${upgrade} } }`);
     program.world.node(web).files.set('/run/reboot-required', '');
     await assertOnlyGuestIsLeftOut(program, 'restart', version);
   });

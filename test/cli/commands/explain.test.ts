@@ -49,10 +49,13 @@ async function explain(word: string): Promise<string> {
 }
 
 for (const [word, expected] of [
-  ['keep_snapshot_days', /^The setting keep_snapshot_days How long a guest .* default: 0 values: whole number, 0 to 30 $/],
+  ['keep_snapshot_days', /^The setting keep_snapshot_days How long a guest .* default: 3 values: whole number, 0 to 30 $/],
   ['hooks', /^The setting hooks Your own commands.* keys: for, only, before, after, timeout_minutes, retry_minutes /],
   ['guests.patch', /^The setting guests\.patch Guests to patch.* keys: name, ssh, checks,/],
-  ['snapshot', /^The setting guests\.patch\.NAME\.snapshot Whether a guest .* values: true, false, keep, if-possible /],
+  [
+    'snapshot',
+    /^The setting guests\.patch\.NAME\.snapshot and machines\.NAME\.snapshot Whether a guest .* values: true, false, keep, if-possible /,
+  ],
   ['update', /^The setting guests\.patch\.NAME\.update and machines\.NAME\.update A shell command.* The setting deadlines\.update /],
   ['schedules.nightly.stages', /^The setting schedules\.NAME\.stages .* values: a list of nodes, guests, machines,/],
   ['receivers', / keys: \(discord\) kind, severity, about, url /],

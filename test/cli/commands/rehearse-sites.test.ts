@@ -44,8 +44,8 @@ test("rehearses the manual's configuration for all containers, with the backups 
   const { exit, out } = await program.calls(['rehearse', 'type:ct']);
   assert.doesNotMatch(out, /SAFETY VIOLATION|differ/);
   assert.equal(exit, Exit.ok, out);
-  // One container is stopped. The fifth one with a bind mount, ct 122, has a recent backup.
+  // One container is stopped. Five have a bind mount, and the owner's recent backup of ct 122 does not replace ours.
   assert.equal([...out.matchAll(/ct \d+ \(\S+\): done/g)].length, 24);
   const backedUp = [...out.matchAll(/ct (\d+) +backup to usb-backup begins/g)].map(([, vmid]) => Number(vmid));
-  assert.deepEqual(backedUp.sort(), [121, 123, 124, 125]);
+  assert.deepEqual(backedUp.sort(), [121, 122, 123, 124, 125]);
 });

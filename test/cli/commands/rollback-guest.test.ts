@@ -20,6 +20,7 @@ function buildPlanned(save: RollbackSave = { kind: 'snapshot' }): PlannedGuestRo
   const rollback = {
     ...{ title, stage: 'guests', guest: { kind: 'lxc', vmid: 120 }, runs: ['a'], updates: [] },
     ...{ snapshot: 'proxroll-a', snapshotAtMs: Date.UTC(2026, 2, 2, 3) },
+    ...(save.kind === 'none' ? { skipsSave: true } : {}),
   };
   const plan = buildTestPlan({ nodePlans: [], machines: [buildTestMachinePlan({ node: title, steps })] });
   return { rollback, plan, findings: [] } as unknown as PlannedGuestRollback;
@@ -60,8 +61,8 @@ async function call(options: string, { answer, planned = buildPlanned(), other }
 const saves: readonly (readonly [string, RollbackSave, string])[] = [
   ['a second snapshot', { kind: 'snapshot' }, 'set aside its'],
   ['a complete backup', { kind: 'backup', storage: 'usb', leftOut: [] }, 'set aside its'],
-  ['a backup that lacks a disk', { kind: 'backup', storage: 'usb', leftOut: ['mp0 (no backup=1)'] }, 'permanently lose'],
-  ['no save', { kind: 'none', why: 'it has no backup setting' }, 'permanently lose'],
+  ['a save on ZFS', { kind: 'zfs' }, 'set aside its'],
+  ['--no-save', { kind: 'none', why: 'you have chosen --no-save', isDeclined: true }, 'permanently lose'],
 ];
 for (const [what, save, loss] of saves)
   test(`with ${what}, asks whether to ${loss} changes, and starts nothing after a no`, async () => {

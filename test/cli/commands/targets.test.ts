@@ -20,7 +20,7 @@ expect: { run: finished }
 `,
   'targets.yaml',
 );
-const config = `guests: { patch: { 201: pihole, 202: wiki, 205: current } }
+const config = `guests: { patch: { 201: { name: pihole, snapshot: false }, 202: wiki, 205: current } }
 machines:
   Büro files (2): { kind: linux, vmid: 204, name: files }
   network: { kind: unifi, host: 192.0.2.1, key: { env: UNIFI }, devices: { '74:ac:b9:00:00:10': ap } }

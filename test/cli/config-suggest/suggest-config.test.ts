@@ -60,12 +60,28 @@ const cases: readonly (readonly [title: string, guests: readonly GuestSpec[], co
   ['an excluded database', [ct('web'), ct('mariadb')], 'guests.patch.mariadb: false', [group]],
   ['a setting for all guests', [ct('web')], 'guests.patch.all: { snapshot: keep }', []],
   ['the exclusion of all guests', [ct('web')], 'guests.patch.all: false', []],
-  ['a guest without a snapshot', [ct('a'), ct('b')], 'guests.patch.a: true', [group, '110: { name: a, snapshot: false, backup: false }']],
-  ['a VMID without a snapshot', [ct('a'), ct('b')], 'guests.patch.110: a', ['b: { snapshot: if-possible, backup: usb }']],
+  ['a guest with the default snapshot', [ct('a'), ct('b')], 'guests.patch.a: true', [group]],
+  [
+    'a guest without a snapshot',
+    [ct('a'), ct('b')],
+    'guests.patch.a: { snapshot: false }',
+    [group, '110: { name: a, snapshot: false, backup: false }'],
+  ],
+  [
+    'a VMID without a snapshot',
+    [ct('a'), ct('b')],
+    'guests.patch.110: { name: a, snapshot: false }',
+    ['b: { snapshot: if-possible, backup: usb }'],
+  ],
   ['a later database', [ct('web'), ct('mariadb')], `guests.patch.${group}`, ['mariadb: { snapshot: keep }']],
   ['a database among all guests', [ct('mariadb')], 'guests.patch.all: { snapshot: true }', ['mariadb: { snapshot: keep }']],
   ['a policy of one guest', [ct('a')], 'guests:\n  policy:\n    a: shutdown', [group]],
-  ['a list of guests', [ct('a'), ct('b')], 'guests:\n  patch:\n    - 110: a', ['b: { snapshot: if-possible, backup: usb }']],
+  [
+    'a list of guests',
+    [ct('a'), ct('b')],
+    'guests:\n  patch:\n    - 110: { name: a, snapshot: false }',
+    ['b: { snapshot: if-possible, backup: usb }'],
+  ],
 ];
 for (const [title, guests, config, entries] of cases)
   test(`suggests the entries for ${title}, and then nothing more`, async () => {

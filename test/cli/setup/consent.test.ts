@@ -33,7 +33,7 @@ test('says that later guests are included, and how long snapshots stay', async (
 });
 
 test("names the guests that the owner's entry leaves without a way back, before both questions", async () => {
-  const site = await SetupSite.create([web, script], 'guests.patch.type:ct: true\n');
+  const site = await SetupSite.create([web, script], 'guests.patch.type:ct: { snapshot: false }\n');
   const { text } = await site.setUp(['y', 'n', 'y', '']);
   assert.match(text, /cannot be undone: web and proxy\..* Community scripts in proxy.* cannot be undone: proxy\./);
   assert.doesNotMatch(text, /rolled back|automatic rollback/);

@@ -7,12 +7,7 @@ import { publishPackages } from '../../../sim/packages/apt.ts';
 const [hourMs, dayMs] = [3_600_000, 86_400_000];
 const window = "windows: ['mon-sun 03:00-05:00']";
 
-async function createSite(
-  hours: number,
-  config = '',
-  settings = 'snapshot: true',
-  job: { excludesPaths?: true } = {},
-): Promise<NightlySite> {
+async function createSite(hours: number, config = '', settings = 'snapshot: true'): Promise<NightlySite> {
   const guests = {
     110: buildContainer('files', { pending: [securityFix] }, { backupMs: hours * hourMs }),
     111: buildContainer('wiki', { pending: [securityFix] }, { backupMs: 60_000 }),
@@ -20,7 +15,7 @@ async function createSite(
   const site = await NightlySite.create(guests, `guests.patch: { all: { ${settings} } }\n${config}`);
   const firstMs = Date.UTC(2026, 2, 2, 2);
   const findNextStartMs = (atMs: number): number => firstMs + (Math.floor((atMs - firstMs) / dayMs) + 1) * dayMs;
-  site.program.world.backupJobs.add({ storage: 'usb', findNextStartMs, ...job });
+  site.program.world.backupJobs.add({ storage: 'usb', findNextStartMs });
   return site;
 }
 
@@ -70,16 +65,12 @@ test('waits only briefly for a stale lock from the second night on', async () =>
   assert.match(await readStatus(site), /it stayed locked \(backup\).*pct unlock 110/);
 });
 
-for (const [job, count] of [
-  [{}, 0],
-  [{ excludesPaths: true }, 2],
-] as const)
-  test(`makes ${count} backups after a job with ${JSON.stringify(job)}`, async () => {
-    const site = await createSite(0.1, '', 'backup: usb', job);
-    await site.passNights();
-    assert.deepEqual(listPatched(site), [110, 111]);
-    assert.equal(site.program.world.backups.all.filter(({ owner }) => owner !== 'user').length, count);
-  });
+test("makes its own backups right after the owner's job", async () => {
+  const site = await createSite(0.1, '', 'snapshot: false, backup: usb');
+  await site.passNights();
+  assert.deepEqual(listPatched(site), [110, 111]);
+  assert.equal(site.program.world.backups.all.filter(({ owner }) => owner !== 'user').length, 2);
+});
 
 for (const start of ['02:00', '03:01'])
   test(`a job from ${start} that fills the window is an open problem of its node`, async () => {

@@ -12,7 +12,7 @@ intent: The guests must be patched
 world: three-nodes
 due: [pve2]
 guests: { ${vmids.map((vmid) => `${vmid}: { on: pve2, kind: lxc, name: app${vmid}, memory: 1GiB, inside: ${update} }`).join(', ')} }
-config: { guests: { policy: { all: shutdown }, patch: { ${vmids.map((vmid) => `${vmid}: app${vmid}`).join(', ')} } } }
+config: { guests: { policy: { all: shutdown }, patch: { ${vmids.map((vmid) => `${vmid}: { name: app${vmid}, snapshot: false }`).join(', ')} } } }
 do: ${actions}
 expect: { run: finished, guests: { each: { running: true } } }`);
 }

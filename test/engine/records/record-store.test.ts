@@ -7,7 +7,7 @@ import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { listOpenProblems } from '../../../src/model/records/open-problems.ts';
 
-async function breakWiki(settings = 'true'): Promise<NightlySite> {
+async function breakWiki(settings = '{ snapshot: false }'): Promise<NightlySite> {
   const site = await NightlySite.create(
     { 110: buildContainer('wiki', { pending: [securityFix] }) },
     `keep_runs: 1\nguests.patch: { type:ct: ${settings} }`,

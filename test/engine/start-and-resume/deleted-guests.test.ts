@@ -13,7 +13,7 @@ for (const [situation, vmid, hasBegun] of [
         nodes: { pve1: {}, pve2: { newKernel, pending: [{ name: 'qemu-server', to: '9.0.30' }] }, pve3: {} },
         guests: { 110: container('wiki', 'pve2'), 111: container('shop', 'pve2'), 112: container('mail', 'pve3') },
       },
-      'guests.policy: { all: shutdown }\nrestart_for_fixes: all',
+      'guests.policy: { all: shutdown }\nrestart_for_fixes: all\nguests.patch.all: { snapshot: false }',
     );
     const { apt } = world.node('pve2');
     apt.failing.add('qemu-server');

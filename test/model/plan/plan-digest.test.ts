@@ -493,7 +493,7 @@ test('lists and hashes a schedule, what a rollback undoes, a drain of the HA gue
     'new: pve2: steps: drain',
     'new: pve2: only its HA guests leave before the upgrade',
     'new: ct 201 (dns): steps: vzdump, update-app',
-    'new: ct 201 (dns): backup to usb first, unless it has a recent one there; not in the backup: mp0',
+    'new: ct 201 (dns): backup to usb first; not in the backup: mp0',
     'new: ct 201 (dns): runs the update command update',
     'new: ct 201 (dns): is updated only by that command',
   ]);
@@ -533,7 +533,13 @@ test('covers how a rollback saves the present state, once for the whole rollback
   assert.deepEqual(listChanges(backup, { ...backup, usuallyS: 60 }), []);
   assert.deepEqual(
     diffPlans(withMachineSteps(buildMachineStep('guests:save-state'), buildMachineStep('guests:roll-back')), saving({ kind: 'snapshot' })),
-    [{ change: 'new', about: 'ct 201 (dns)', what: 'its present state is saved in a second snapshot first, which stays for a week' }],
+    [
+      {
+        change: 'new',
+        about: 'ct 201 (dns)',
+        what: 'its present state is saved in a second snapshot first, which stays until you delete it',
+      },
+    ],
   );
 });
 

@@ -14,7 +14,7 @@ const three = presetWorlds['three-nodes'] ?? { nodes: {} };
 const inside = (name: string) => ({ pending: [{ name, from: '1', to: '2', component: 'main' }] });
 const entries = await simulateRunForReport({
   ownNode: 'pve1',
-  config: { guests: { patch: { 110: 'dns1', 111: 'slow' } } },
+  config: { guests: { patch: { 110: { name: 'dns1', snapshot: false }, 111: { name: 'slow', snapshot: false } } } },
   world: {
     ...three,
     guests: {

@@ -8,7 +8,7 @@ for (const [what, breaks, expected] of [
 ] as const)
   test(what, async () => {
     const system = { pending: [{ ...fix, name: 'libc6' }], updateCommand: { exitCode: 1, breaks } };
-    const site = await FailingSite.create([system], 'backup: usb, update: update-app');
+    const site = await FailingSite.create([system], 'snapshot: false, backup: usb, update: update-app');
     let starts = 0;
     site.program.world.log.listen(({ event }) => void (starts += Number(event.type === 'guest.runs')));
     for (const count of expected) {

@@ -14,7 +14,7 @@ function listCopies({ program: { world } }: FailingSite): readonly number[] {
   return [...listDays(world.guest(110).snapshots.join()), ...world.backups.all.map(({ atMs }) => new Date(atMs).getUTCDate())];
 }
 
-/** Skips a night first, so that the last backup is too old to be used again. */
+/** Skips a night first, so the copies are two days apart. */
 async function install(site: FailingSite, name: string): Promise<void> {
   site.nightly.skipNight();
   publishPackages(site.getSystem(110), [{ ...app, name }]);
@@ -22,7 +22,7 @@ async function install(site: FailingSite, name: string): Promise<void> {
   await site.print('updates', '--refresh');
 }
 
-for (const setting of ['snapshot: keep', 'backup: usb'])
+for (const setting of ['snapshot: keep', 'snapshot: false, backup: usb'])
   test(`${setting} holds the copy from before damage that follows a harmless failure, and offers no deleted one`, async () => {
     const site = await FailingSite.create([{ updateCommand: { exitCode: 1 } }], `${setting}, update: update-app`, ['app=4']);
     for (const name of ['one', 'two', 'app', 'three']) await install(site, name);
@@ -32,7 +32,7 @@ for (const setting of ['snapshot: keep', 'backup: usb'])
   });
 
 test('holds the backup from before damage that follows a repair, also when the record is rebuilt', async () => {
-  const site = await FailingSite.create([{ pending: [fix] }], 'backup: usb', ['libexpat1=1.1', 'app=4']);
+  const site = await FailingSite.create([{ pending: [fix] }], 'snapshot: false, backup: usb', ['libexpat1=1.1', 'app=4']);
   await site.passNights(1);
   site.nightly.repair(110);
   await site.print('updates', '--refresh');
@@ -60,7 +60,7 @@ test('says since when a rollback discards data, and gives no age that goes out o
 });
 
 test('offers a backup only while its storage lists it', async () => {
-  const site = await FailingSite.create([{ pending: [app] }], 'backup: usb', ['app=4']);
+  const site = await FailingSite.create([{ pending: [app] }], 'snapshot: false, backup: usb', ['app=4']);
   await site.passNights(1);
   const { backups } = site.program.world;
   const backup = backups.all[0] ?? assert.fail();

@@ -65,6 +65,12 @@ ${yaml}`);
     await this.harness.finishStep(this.buildStep('snapshot'), snapshotName);
   }
 
+  async recordSave(): Promise<void> {
+    const { run, lastAtMs: atMs } = this.harness.context.state();
+    const copy = { run, atMs, name: `${snapshotName}-saved`, state: 'kept', retention: { reason: 'saved-state' } } as const;
+    await this.harness.record({ type: 'copy.checked', subject: this.buildStep('save-state').node, copy });
+  }
+
   /** Journals the start of the step, unless it has started, and makes one attempt. */
   async run(name: StepName, memo: StepCrashRecoveryData = {}): Promise<void> {
     const { harness } = this;

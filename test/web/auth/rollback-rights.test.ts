@@ -49,10 +49,12 @@ async function patchOvernight(spec: Partial<GuestSpec>, snapshot: string) {
   return { program, start: async (acl: Acl, name = 'owner@pve') => JSON.stringify(await program.wishes(action, acl, name)) };
 }
 
+const mixedStorages = { config: { mp0: 'thin:vm-110-disk-1,mp=/srv,backup=1,size=1G' } };
 const cases: readonly (readonly [title: string, spec: Partial<GuestSpec>, snapshot: string, rights: Rights])[] = [
   ['a rollback that saves a snapshot', { storage: 'thin' }, 'true', [['/vms/110', 'VM.Snapshot']]],
-  ['a rollback that saves a backup', {}, 'true', [...goBack, ...saveByBackup]],
-  ['a rollback under HA', { ha: {} }, 'true', [...goBack, ...saveByBackup, ['/', 'Sys.Console']]],
+  ['a rollback that saves on ZFS', {}, 'true', [['/vms/110', 'VM.Snapshot']]],
+  ['a rollback that saves a backup', mixedStorages, 'true', [...goBack, ...saveByBackup]],
+  ['a rollback under HA', { ...mixedStorages, ha: {} }, 'true', [...goBack, ...saveByBackup, ['/', 'Sys.Console']]],
   ['a restore', {}, 'false', restore],
   ['the restore of a privileged container', { config: { unprivileged: '0' } }, 'false', [...restore, ['/', 'Sys.Modify']]],
 ];

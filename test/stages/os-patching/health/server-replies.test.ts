@@ -39,7 +39,10 @@ test('a question that can no longer be put is a doubt', async () =>
 
 async function patchWebServer(statuses: { before: number; after: number }, settings = '', config = '') {
   const guests = { 110: buildContainer('web', { services: ['nginx.service'], pending: [app] }) };
-  const site = await NightlySite.create(guests, `guests.patch: { type:ct: { snapshot: true, ${settings} } }\n${config}`);
+  const site = await NightlySite.create(
+    guests,
+    `guests.patch: { type:ct: { snapshot: true, ${settings} } }\nkeep_snapshot_days: 0\n${config}`,
+  );
   const guest = site.program.world.guest(110);
   const system = guest.inside ?? assert.fail('the guest has no system');
   let questions = 0;

@@ -15,6 +15,7 @@ function step(kind: MachineStepName, more: Partial<MachineStep> = {}): MachineSt
   return { id, kind: `guests:${kind}`, why: '', ...machine, ...more } as MachineStep;
 }
 
+const snapshot = step('snapshot');
 const full = step('upgrade', { set: packageSet('curl') });
 const security = step('upgrade', { set: { ...packageSet('curl'), chosen: ['curl=2'] } });
 const excluded = 'guests.patch no longer selects it';
@@ -23,48 +24,73 @@ const tooMuch = 'it was planned with all updates, but upgrade is now set to secu
 const patch = (entries: object) => ({ guests: { patch: entries } });
 
 const cases: readonly (readonly [string, object, readonly MachineStep[], string | undefined, Partial<GuestFacts>?])[] = [
-  ['allows an unchanged plan', patch({ 201: 'app' }), [full], undefined],
+  ['allows an unchanged plan', patch({ 201: 'app' }), [snapshot, full], undefined],
   ['refuses a guest whose entry is gone', patch({}), [step('restart')], excluded],
-  ['refuses a guest that is excluded despite its VMID', patch({ 201: 'app', 'tag:web': 'never' }), [full], excluded],
-  ['refuses a guest that has got an excluded tag', patch({ all: true, 'tag:frozen': 'never' }), [full], excluded, { tags: ['frozen'] }],
-  ['keeps the planned tags if they are unknown', patch({ 'tag:web': true }), [full], undefined, { tags: [], unknownGroups: ['tag'] }],
+  ['refuses a guest that is excluded despite its VMID', patch({ 201: 'app', 'tag:web': 'never' }), [snapshot, full], excluded],
+  [
+    'refuses a guest that has got an excluded tag',
+    patch({ all: true, 'tag:frozen': 'never' }),
+    [snapshot, full],
+    excluded,
+    { tags: ['frozen'] },
+  ],
+  [
+    'keeps the planned tags if they are unknown',
+    patch({ 'tag:web': true }),
+    [snapshot, full],
+    undefined,
+    { tags: [], unknownGroups: ['tag'] },
+  ],
   [
     'refuses every guest if an exclusion is mistyped',
     patch({ all: true, ap: 'never' }),
-    [full],
+    [snapshot, full],
     'guests.patch.ap names a guest that does not exist (no guest is called ap: did you mean app?)',
   ],
   [
     'refuses every guest if a name with settings is mistyped',
     patch({ all: true, ap: { reboot: 'never' } }),
-    [full],
+    [snapshot, full],
     'guests.patch.ap names a guest that does not exist (no guest is called ap: did you mean app?)',
   ],
   [
     'ignores an empty group, and a guest that was deleted during the run',
     patch({ all: true, 'tag:x': false, old: { snapshot: true } }),
-    [full],
+    [snapshot, full],
     undefined,
   ],
-  ['refuses a guest whose entry has another name', patch({ 201: 'shop' }), [full], 'the configuration now expects the name shop'],
-  ['allows a guest under machines', { machines: { app: { kind: 'linux', vmid: 201, name: 'app' } } }, [full], undefined],
+  ['refuses a guest whose entry has another name', patch({ 201: 'shop' }), [snapshot, full], 'the configuration now expects the name shop'],
+  ['allows a guest under machines', { machines: { app: { kind: 'linux', vmid: 201, name: 'app' } } }, [snapshot, full], undefined],
   ['refuses an upgrade without its snapshot', patch({ all: { snapshot: 'keep' } }), [full], noSnapshot],
   ['refuses an update command without its snapshot', patch({ all: { snapshot: true } }), [step('update-app')], noSnapshot],
-  ['takes the snapshot setting from a new pool', patch({ all: true, 'pool:a': { snapshot: true } }), [full], noSnapshot, { pool: 'a' }],
-  ['allows an upgrade with its snapshot', patch({ all: { snapshot: true } }), [step('snapshot'), full], undefined],
+  [
+    'takes the snapshot setting from a new pool',
+    patch({ all: { snapshot: false }, 'pool:a': { snapshot: true } }),
+    [full],
+    noSnapshot,
+    { pool: 'a' },
+  ],
+  ['refuses an upgrade without the default snapshot', patch({ all: true }), [full], noSnapshot],
+  ['allows an upgrade that wants no snapshot', patch({ all: { snapshot: false } }), [full], undefined],
+  ['allows an upgrade with its snapshot', patch({ all: { snapshot: true } }), [snapshot, full], undefined],
   ['needs no snapshot for a restart', patch({ all: { snapshot: true } }), [step('restart')], undefined],
-  ['refuses a full upgrade under security', patch({ all: { upgrade: 'security' } }), [full], tooMuch],
-  ['refuses it under the top-level key too', { upgrade: 'security', ...patch({ all: true }) }, [full], tooMuch],
-  ["prefers the guest's own upgrade", { upgrade: 'security', ...patch({ all: { upgrade: 'full' } }) }, [full], undefined],
-  ['allows security updates', patch({ all: { upgrade: 'security' } }), [security, step('update-app')], undefined],
+  ['refuses a full upgrade under security', patch({ all: { upgrade: 'security' } }), [snapshot, full], tooMuch],
+  ['refuses it under the top-level key too', { upgrade: 'security', ...patch({ all: true }) }, [snapshot, full], tooMuch],
+  ["prefers the guest's own upgrade", { upgrade: 'security', ...patch({ all: { upgrade: 'full' } }) }, [snapshot, full], undefined],
+  ['allows security updates', patch({ all: { upgrade: 'security' } }), [snapshot, security, step('update-app')], undefined],
   [
     'refuses packages under upgrade: command',
     patch({ all: { upgrade: 'command' } }),
-    [full],
+    [snapshot, full],
     'it was planned before it got upgrade: command',
   ],
-  ['allows the command alone', patch({ all: { upgrade: 'command' } }), [{ ...step('update-app'), isCommandOnly: true }], undefined],
-  ['refuses any upgrade under none', { upgrade: 'none', ...patch({ all: true }) }, [security], 'upgrade is now set to none'],
+  [
+    'allows the command alone',
+    patch({ all: { upgrade: 'command' } }),
+    [snapshot, { ...step('update-app'), isCommandOnly: true }],
+    undefined,
+  ],
+  ['refuses any upgrade under none', { upgrade: 'none', ...patch({ all: true }) }, [snapshot, security], 'upgrade is now set to none'],
 ];
 
 for (const [title, keys, steps, expected, now] of cases)

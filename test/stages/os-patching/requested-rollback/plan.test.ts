@@ -28,7 +28,8 @@ async function plan(
   fields: Partial<GuestRollback> = {},
   change: ClusterChange = () => ({}),
 ): Promise<StagePlan> {
-  const { harness } = await createStoredGuest(options);
+  const { harness, kind } = await createStoredGuest(options);
+  await harness.runByHand('pve2', kind === 'qemu' ? 'qm' : 'pct', 'snapshot', '120', rollback.snapshot);
   const cluster = { ...harness.context.getClusterState(), takenAtMs: Date.UTC(2026, 2, 1, 4) };
   return harness.drive(planRequestedRollback({ ...rollback, ...fields }, { ...cluster, ...change(cluster) }, harness.runtime, handlers));
 }
@@ -47,7 +48,7 @@ test('says what goes back, what is discarded and how that is saved', async () =>
     'goes back to snapshot proxroll-a, from before its last update',
     'nginx from 1.26.3-4 back to 1.26.3-3',
     'discards all changes to its disks and settings since 2026-02-28 23:00 UTC (5 h ago)',
-    'its present state is saved in a second snapshot first, which stays for a week',
+    'its present state is saved in a second snapshot first, which stays until you delete it',
     'is shut down, started again and verified',
     'later runs will not repeat this update in it',
   ]);
@@ -98,7 +99,7 @@ test('holds nothing back if no update is known', async () => {
 
 test('gives a save in a backup its time, and warns of that outage', async () => {
   const { steps, plannedWork } = await planTurn(
-    { kind: 'qemu', disk: 'zfs', guestYaml: 'disk: 400GiB, thick-data: 200GiB', settingsYaml: 'backup: usb' },
+    { kind: 'qemu', disk: 'zfs', vmConfigYaml: "scsi1: 'thin:vm-120-disk-1,size=1G'", guestYaml: 'disk: 400GiB, thick-data: 200GiB', settingsYaml: 'backup: usb' },
     { guest: { kind: 'qemu', vmid: 120 } },
   );
   // 200 GiB take 1,024 s at 200 MiB per second.

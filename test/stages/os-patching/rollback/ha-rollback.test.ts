@@ -17,7 +17,13 @@ const outcomes: readonly (readonly [title: string, fault: string, requested: str
   ['a cancellation', 'when: @shut-down done, person: stops', 'started', 'pve2', /works again/],
   ['a crash that outlasts its snapshot', 'when: @shut-down done, kill: agent, restart-after: 2h', 'started', 'pve2', /too old/],
   ['a rollback that fails halfway', 'when: start, guest: 120, fails-next: rollback, times: 2', 'ignored', undefined, /stays locked/],
-  ['the loss of its node', 'when: @ha-off done, node: pve2, does: down', 'started', 'pve1', /HA manager has taken the guest over/],
+  [
+    'the loss of its node',
+    'when: @ha-off done, node: pve2, does: down',
+    'started',
+    'pve1',
+    /not rolled back automatically .*cannot reach pve2/,
+  ],
   ['the loss of its node once it is stopped', 'when: @shut-down done, node: pve2, does: down', 'started', 'pve1', /snapshot \S+ was kept/],
   ['the loss of its node once it is rolled back', 'when: @roll-back done, node: pve2, does: down', 'started', 'pve1', /works again/],
 ];

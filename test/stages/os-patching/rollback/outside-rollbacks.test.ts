@@ -125,7 +125,7 @@ for (const [owner, nights] of [
 ] as const)
   test(`${owner === 'user' ? 'goes on patching' : 'keeps the update out'} after the Restore button for a backup by ${owner}`, async () => {
     const backups = owner === 'user' ? { otherBackups: [{ storage: 'usb', ageMs: 5 * 86_400_000 }] } : {};
-    const { site, pct } = await createSite('backup: usb', [], [app, fix], backups);
+    const { site, pct } = await createSite('snapshot: false, backup: usb', [], [app, fix], backups);
     const { world } = site.program;
     await site.passNights(1);
     const backup = world.backups.all.find((one) => one.owner === owner) ?? assert.fail();

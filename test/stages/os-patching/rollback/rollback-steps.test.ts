@@ -19,14 +19,8 @@ async function createWithSnapshot(options?: GuestTurnOptions): Promise<GuestTurn
 /** The guest is stopped, and the journal has its save. */
 async function createSaved(options?: GuestTurnOptions): Promise<GuestTurn> {
   const turn = await createWithSnapshot({ guestYaml: 'status: stopped', ...options });
-  await recordSave(turn);
+  await turn.recordSave();
   return turn;
-}
-
-async function recordSave({ harness }: GuestTurn): Promise<void> {
-  const { run, lastAtMs: atMs } = harness.context.state();
-  const copy = { run, atMs, name: `${snapshotName}-saved`, state: 'kept', retention: { reason: 'saved-state' } } as const;
-  await harness.record({ type: 'copy.checked', subject: 'vm 120 (shop)', copy });
 }
 
 function plan(turn: GuestTurn, failed: MachineStepName, code: PauseCode): ReturnType<typeof planGuestRollback> {
@@ -101,7 +95,7 @@ test('saves the log, shuts the guest down, rolls it back and starts it', async (
   await harness.startStep(turn.buildStep('roll-back'));
   assert.deepEqual(await turn.probe('roll-back'), { yes: false, evidence: 'the rollback has not started', again: true });
   await assert.rejects(turn.run('roll-back'), /nothing has saved its present state/);
-  await recordSave(turn);
+  await turn.recordSave();
   await turn.run('roll-back');
   assert.equal(turn.unfinishedRollback, snapshotName);
   assert.deepEqual(await turn.probeLater('roll-back'), { yes: true, detail: snapshotName });

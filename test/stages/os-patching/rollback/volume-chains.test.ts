@@ -36,7 +36,7 @@ for (const [type, volume, folder, backing] of [
   const failRollback = async (images: readonly string[]): Promise<NightlySite> => {
     const site = await NightlySite.create(
       { 101: buildThinGuest('web', { ...asVm, storage: 'zfs', config: { agent: '1', scsi1: `${volume},size=8G` } }) },
-      'guests.patch: { all: { snapshot: true } }',
+      'guests.patch: { all: { snapshot: true, backup: usb } }',
       'targets: type:vm',
       [answerForChain(volume, folder, images)],
       { storages: { san: { type, content: 'images' } } },

@@ -28,8 +28,9 @@ const repairing = { yes: false, evidence: 'pve2 is repairing the snapshot' };
 const countRepairs = (harness: EngineHarness) => harness.countCommands(/ after-cut /);
 
 async function failRollback(times: number): Promise<GuestTurn> {
-  const turn = await GuestTurn.create();
+  const turn = await GuestTurn.create({ guestYaml: 'status: stopped' });
   await turn.takeSnapshot();
+  await turn.recordSave();
   turn.guest.failingSnapshotOperations.set('rollback', times);
   await turn.run('roll-back');
   await turn.harness.advance(60_000);
@@ -62,6 +63,7 @@ test('leaves the guest locked, and prints how to complete the rollback, if the r
 test('journals a rollback that an older release began without doing so', async () => {
   const turn = await GuestTurn.create({ guestYaml: 'status: stopped' });
   await turn.takeSnapshot();
+  await turn.recordSave();
   turn.guest.lock = 'rollback';
   assert.deepEqual([await turn.probe('roll-back'), turn.unfinishedRollback], [repairing, snapshotName]);
 });
@@ -69,6 +71,7 @@ test('journals a rollback that an older release began without doing so', async (
 test('knows that no disk was touched if its only attempt was refused', async () => {
   const turn = await GuestTurn.create({ attempts: 1, guestYaml: 'status: stopped' });
   await turn.takeSnapshot();
+  await turn.recordSave();
   turn.guest.lock = 'backup';
   await turn.run('roll-back');
   await turn.harness.advance(60_000);

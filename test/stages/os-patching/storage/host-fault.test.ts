@@ -7,9 +7,13 @@ import { buildThinGuest, PoolSite } from './pool-site.ts';
 const patched = { isUp: true, hasDisks: true, isPatched: true, snapshots: 0 };
 const untouched = { ...patched, isPatched: false };
 
+function createSite(...[guests, settings, node, config = '']: Parameters<typeof PoolSite.create>): Promise<PoolSite> {
+  return PoolSite.create(guests, settings, node, `keep_snapshot_days: 0\n${config}`);
+}
+
 for (const storage of ['thin', 'zfs'])
   test(`names a ${storage} pool that fills during a sound update once, rejects nothing, and catches up when it has room`, async () => {
-    const site = await PoolSite.create({ 101: buildThinGuest('web', { storage }), 102: buildThinGuest('wiki', { storage }) });
+    const site = await createSite({ 101: buildThinGuest('web', { storage }), 102: buildThinGuest('wiki', { storage }) });
     site.nights.breakAtNextUpgrade(101);
     site.atUpgrade(() => site.fillTo(100, storage));
     await site.nights.passNights(4);
@@ -25,7 +29,7 @@ for (const storage of ['thin', 'zfs'])
   });
 
 test('installs a fix on a later night if its download has met a full pool', async () => {
-  const site = await PoolSite.create({ 101: buildThinGuest('web') });
+  const site = await createSite({ 101: buildThinGuest('web') });
   site.once(
     (event) => event.type === 'apt.started' && event.what === 'fetch',
     () => site.fillTo(100),
@@ -38,7 +42,7 @@ test('installs a fix on a later night if its download has met a full pool', asyn
 });
 
 test('keeps the advice for an upgrade that a full pool has interrupted', async () => {
-  const site = await PoolSite.create({ 101: buildThinGuest('web') });
+  const site = await createSite({ 101: buildThinGuest('web') });
   site.once(
     (event) => event.type === 'apt.started' && event.what === 'upgrade',
     () => site.fillTo(100),
@@ -59,7 +63,7 @@ test('goes on with the guests on other storages, however many a pool has failed'
     103: buildThinGuest('c'),
     104: buildThinGuest('d', { storage: 'zfs' }),
   };
-  const site = await PoolSite.create(guests, 'snapshot: true', {}, 'limits.guests_at_once: 2');
+  const site = await createSite(guests, 'snapshot: true', {}, 'limits.guests_at_once: 2');
   site.once(
     ({ type }) => type === 'package.changed' && site.describe(102).isPatched && site.describe(103).isPatched,
     () => {
@@ -73,7 +77,7 @@ test('goes on with the guests on other storages, however many a pool has failed'
 });
 
 test('starts no further guest on a failed pool, even if the check of free space is off', async () => {
-  const site = await PoolSite.create(
+  const site = await createSite(
     { 101: buildThinGuest('web'), 102: buildThinGuest('wiki') },
     'snapshot: false',
     {},
@@ -87,7 +91,7 @@ test('starts no further guest on a failed pool, even if the check of free space 
 });
 
 test('keeps the snapshot of a guest that seems healthy in a full pool', async () => {
-  const site = await PoolSite.create({ 101: buildThinGuest('web') });
+  const site = await createSite({ 101: buildThinGuest('web') });
   site.atUpgrade(() => site.fillTo(100));
   await site.nights.passNights(3);
   assert.deepEqual(site.describe(101), { ...patched, snapshots: 1 }, site.program.log);
@@ -98,7 +102,7 @@ test('keeps the snapshot of a guest that seems healthy in a full pool', async ()
 
 test('finds no fault with a pool that is always nearly full, if the owner has lowered the reserve for it', async () => {
   const node = { storageRoom: { zfs: { totalBytes: 100 * GiB, freeBytes: 100 * MiB } } };
-  const site = await PoolSite.create({ 101: buildThinGuest('web', { storage: 'zfs' }) }, 'snapshot: true', node, 'limits.pool_free_mib: 0');
+  const site = await createSite({ 101: buildThinGuest('web', { storage: 'zfs' }) }, 'snapshot: true', node, 'limits.pool_free_mib: 0');
   await site.nights.passNights();
   assert.deepEqual([site.describe(101), site.listAlarms()], [patched, []], site.program.log);
 });

@@ -16,7 +16,7 @@ const snapshotted = { isPatched: true, snapshots: 1, hasBackup: false };
 
 for (const [title, spec, settings, node, expected] of [
   ['backs a container up above the threshold', {}, 'snapshot: true, backup: usb', aboveThreshold, backedUp],
-  ['backs a container up above the threshold if it never gets a snapshot', {}, 'backup: usb', aboveThreshold, backedUp],
+  ['backs a container up above the threshold if it never gets a snapshot', {}, 'snapshot: false, backup: usb', aboveThreshold, backedUp],
   ['backs a VM up above the threshold', asVm, 'snapshot: true, backup: usb', aboveThreshold, backedUp],
   [
     "obeys the threshold of the pool's profile",
@@ -31,7 +31,11 @@ for (const [title, spec, settings, node, expected] of [
   test(`${title}, as its plan and rehearsal say`, async () => {
     const site = await PoolSite.create({ 101: buildThinGuest('web', spec) }, settings, node);
     const [plan, rehearsal] = [await site.print('plan'), await site.print('rehearse')];
-    assert.equal(plan.includes("has reached LVM's threshold of 80 %"), settings.includes('snapshot') && expected !== snapshotted, plan);
+    assert.equal(
+      plan.includes("has reached LVM's threshold of 80 %"),
+      settings.includes('snapshot: true') && expected !== snapshotted,
+      plan,
+    );
     assert.equal(plan.includes('the backup freezes it'), expected === backedUp && spec !== asVm, plan);
     assert.doesNotMatch(rehearsal, /differ|would fail/);
     await site.nights.passNights();

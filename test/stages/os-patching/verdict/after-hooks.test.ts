@@ -16,7 +16,7 @@ interface Night {
 
 async function patch({ update = 'erp', breaks, hookStartsNothing, nextDay }: Night) {
   const spec = { services: ['nginx.service', 'db.service'], pending: [{ name: update, from: '1', to: '2' }] };
-  const site = await NightlySite.create({ 110: buildContainer('erp', spec) }, config);
+  const site = await NightlySite.create({ 110: buildContainer('erp', spec) }, `${config}\nkeep_snapshot_days: 0`);
   const { world } = site.program;
   world.node('pve1').files.set('/usr/local/sbin/stop', '#!/bin/sh');
   world.node('pve1').files.set('/usr/local/sbin/start', `#!/bin/sh\nexit ${hookStartsNothing ? 1 : 0}`);
@@ -46,13 +46,14 @@ for (const update of ['erp', 'libc6'])
     assert.deepEqual(await patch({ update }), { version: '2', calls: ['before', 'success'], runs: true, snapshots: 0 });
   });
 
+// After a rollback on ZFS, the snapshot stays with the save.
 test('rolls back an application that fails when its hook starts it', async () => {
   const calls = ['before', 'success', 'before', 'failed'];
-  assert.deepEqual(await patch({ breaks: 'nginx.service' }), { version: '1', calls, runs: true, snapshots: 0 });
+  assert.deepEqual(await patch({ breaks: 'nginx.service' }), { version: '1', calls, runs: true, snapshots: 1 });
 });
 
 test('does not put a guest into service that has failed the first pass', async () => {
-  assert.deepEqual(await patch({ breaks: 'db.service' }), { version: '1', calls: ['before', 'failed'], runs: true, snapshots: 0 });
+  assert.deepEqual(await patch({ breaks: 'db.service' }), { version: '1', calls: ['before', 'failed'], runs: true, snapshots: 1 });
 });
 
 test('keeps the update and the snapshot if the hook itself fails', async () => {
