@@ -73,7 +73,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   'update-grub': '',
   'update-initramfs': '-_',
   vzdump: '\\d_?',
-  zfs: '(?:release _|rollback -r) _',
+  zfs: '(?:release _|rollback -r|destroy -r|receive -o) _',
   zgenhostid: '-_',
   zpool: 'status|clear _',
 };
