@@ -106,6 +106,6 @@ async function deleteSaves(
   const { width } = session.textOptions();
   for (const { name, failure } of deletions)
     if (failure === undefined) session.print(`Deleted ${name}.`);
-    else session.print([`${name} of guest ${vmid} stays: ${failure.why}`, ...wrapWithIndent('  ', failure.remedy, width)].join('\n'));
+    else session.print([`${name} of guest ${vmid} stays: ${failure.reason}`, ...wrapWithIndent('  ', failure.remedy, width)].join('\n'));
   if (deletions.some(({ failure }) => failure !== undefined)) session.exit = Exit.incomplete;
 }

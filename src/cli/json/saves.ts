@@ -30,7 +30,7 @@ const save = object<ListedSave>({
 const deletion = object<SaveDeletion>({
   name: [text, 'The name of the save.'],
   failure: [
-    optional(object<NonNullable<SaveDeletion['failure']>>({ why: [text, 'The cause.'], remedy: [advice, 'What to do.'] })),
+    optional(object<NonNullable<SaveDeletion['failure']>>({ reason: [text, 'The cause.'], remedy: [advice, 'What to do.'] })),
     'Set if it was not deleted.',
   ],
 });

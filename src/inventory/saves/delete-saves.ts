@@ -38,7 +38,7 @@ export interface SaveDeletion {
 }
 
 interface SaveDeletionFailure {
-  readonly why: string;
+  readonly reason: string;
   readonly remedy: RichText;
 }
 
@@ -68,7 +68,7 @@ export async function deleteSaves(
         const isBusy = runs.some(({ phase }) => phase === 'running') && (await isServiceActive());
         if (isBusy && deletions.length === 0) return 'busy';
         const failure = isBusy
-          ? { why: 'a run has begun', remedy: 'try again when it has ended' }
+          ? { reason: 'a run has begun', remedy: 'try again when it has ended' }
           : ((await findUse(save, record, runs, runtime)) ?? (await deleteAndForget(save, record, guest, cluster, runtime)));
         deletions.push(failure === undefined ? { name: save.name } : { name: save.name, failure });
       }
@@ -90,7 +90,7 @@ async function findUse(
     decideCopies(record, facts).some(({ copy, reason }) => copy === save && reason === 'rollback') ||
     (runs.some(({ run }) => run === save.run) && (await listGuestsInTurn(ports.store)).includes(record.title));
   return isNeeded
-    ? { why: 'its rollback has not been finished', remedy: rich`to see how to finish it: ${cmd`proxroll status`}` }
+    ? { reason: 'its rollback has not been finished', remedy: rich`to see how to finish it: ${cmd`proxroll status`}` }
     : undefined;
 }
 
@@ -105,8 +105,8 @@ async function deleteAndForget(
   let obstacle: string | undefined;
   const error = await catchTransientError(async () => void (obstacle = await deleteSave(save, guest, tracker)));
   const left = tracker.list().find(({ name }) => name === save.name);
-  if (left?.state === 'undeletable' && left.problem !== undefined) return { why: left.problem.summary, remedy: left.problem.nextStep };
-  if (left !== undefined) return { why: error?.message ?? obstacle ?? 'it still exists', remedy: tryAgain };
+  if (left?.state === 'undeletable' && left.problem !== undefined) return { reason: left.problem.summary, remedy: left.problem.nextStep };
+  if (left !== undefined) return { reason: error?.message ?? obstacle ?? 'it still exists', remedy: tryAgain };
   const deleted = (record.copies ?? []).flatMap((copy) => (tracker.list().some((other) => isSameCopy(other, copy)) ? [] : [copy.name]));
   const forget = (one: MachineRecord): MachineRecord =>
     one.title === record.title ? { ...one, copies: one.copies?.filter(({ name }) => !deleted.includes(name)) } : one;
