@@ -264,9 +264,9 @@ function listRollbackLimitNotes(step: MachineStep, context: RunContext): readonl
     !allowsAutomaticRollback(getPlannedSettings(step, context).snapshot)
   )
     return [];
-  const limits = getRollbackLimits(step, context);
+  // A backup is never restored unasked, so only the other guests that its restore would affect are news.
   const limit = describeRollbackLimit(
-    getStatus('snapshot') === 'done' ? limits : { volumeSharers: listStepSharers(step, context), outsideData: limits.outsideData ?? [] },
+    getStatus('snapshot') === 'done' ? getRollbackLimits(step, context) : { volumeSharers: listStepSharers(step, context) },
   );
   return limit === undefined ? [] : [{ code: 'rollback.withheld', headline: `its rollback is left to you, because ${limit}` }];
 }
