@@ -6,7 +6,7 @@ import { isSavedSnapshotName, isSavedState, type CopyCheck, type GuestCopy } fro
 import type { MachineRecord } from '../records/machine-record.ts';
 import { pluralize } from '../text/format.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
-import { formatZonedDateTime } from '../time/time-zone.ts';
+import { formatWeekdayDateTime } from '../time/time-zone.ts';
 import { getZfsSaveBase } from '../guests/zfs-save.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 
@@ -65,7 +65,7 @@ export function formatSaveDeletion(vmid: number): RichText {
 }
 
 export function describeSaves({ machine, count, newestAtMs, isGuestDestroyed }: SaveSummary): string {
-  const time = formatZonedDateTime(newestAtMs);
+  const time = formatWeekdayDateTime(newestAtMs);
   const origin = count === 1 ? `its rollback on ${time}` : `its rollbacks, the last on ${time}`;
   return `${isGuestDestroyed === true ? `The destroyed ${machine}` : machine} has ${pluralize(count, 'save')} from ${origin}`;
 }
