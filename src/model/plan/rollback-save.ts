@@ -40,12 +40,10 @@ export function describeSaveDuration(save: RollbackSave, limitMs: number): reado
   if (save.kind === 'zfs' && (save.usuallyS ?? 0) >= 60)
     return [`is down for that save, which takes at least ${formatDuration((save.usuallyS ?? 0) * 1000)}`];
   if (save.kind !== 'backup') return [];
-  const [least, most] = [save.usuallyS, save.roughlyS].map((seconds) =>
-    seconds === undefined ? undefined : formatDuration(seconds * 1000),
-  );
+  const { usuallyS, roughlyS } = save;
   const times = [
-    ...(least === undefined ? [] : [`takes at least ${least}`]),
-    ...(most === undefined || most === least ? [] : [`may take ${most} on a quick storage`]),
+    ...(usuallyS === undefined ? [] : [`takes at least ${formatDuration(usuallyS * 1000)}`]),
+    ...(roughlyS === undefined ? [] : [`may take ${formatDuration(roughlyS * 1000)} on a quick storage`]),
     `is given up after ${formatDuration(limitMs)}`,
   ];
   return [`is down for that whole backup, which ${formatList(times)}`];

@@ -179,20 +179,23 @@ const failoverAfterMs = 2 * 60_000;
 export function withHaFailover(handler: MachineStepHandler): MachineStepHandler {
   return {
     ...handler,
-    probe: async (step, memo, context) => {
-      const silences = (context.perRun.nodeSilentSinceMsByGuest ??= new Map<string, number>());
-      const { clock } = context.runtime.ports;
-      const sinceMs = silences.get(step.node) ?? clock.elapsed();
-      silences.delete(step.node);
-      try {
-        return await handler.probe(step, memo, context);
-      } catch (error) {
-        if (!(error instanceof ShellError)) throw error;
-        silences.set(step.node, sinceMs);
-        if (clock.elapsed() - sinceMs >= failoverAfterMs && !isRollbackUnfinished(step, context))
-          await handBackToHaHandler.run(step, {}, context);
-        throw error;
-      }
-    },
+    probe: (step, memo, context) => watchNode(step, context, () => handler.probe(step, memo, context)),
   };
+}
+
+/** Runs `contact`, which needs the guest's node, and hands the guest back once that node has been silent for too long. */
+export async function watchNode<T>(step: MachineStep, context: RunContext, contact: () => Promise<T>): Promise<T> {
+  const silences = (context.perRun.nodeSilentSinceMsByGuest ??= new Map<string, number>());
+  const { clock } = context.runtime.ports;
+  const sinceMs = silences.get(step.node) ?? clock.elapsed();
+  silences.delete(step.node);
+  try {
+    return await contact();
+  } catch (error) {
+    if (!(error instanceof ShellError)) throw error;
+    silences.set(step.node, sinceMs);
+    if (clock.elapsed() - sinceMs >= failoverAfterMs && !isRollbackUnfinished(step, context))
+      await handBackToHaHandler.run(step, {}, context);
+    throw error;
+  }
 }

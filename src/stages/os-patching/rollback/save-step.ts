@@ -40,7 +40,7 @@ import { checkSaveCoverage } from '../saved-state/save-coverage.ts';
 import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { readCopyProgress, startCopy, type CopyFailure, type CopyOrder } from '../copies/make-copy.ts';
 import { findGuest, readCurrentCluster } from '../storage/read-pools.ts';
-import { assertGuestOutsideHa } from './ha-steps.ts';
+import { assertGuestOutsideHa, watchNode } from './ha-steps.ts';
 import { assertRollbackAllowed, createRollbackRefusal, createUnsavedRefusal } from './rollback-facts.ts';
 import { assertStoragesCanRollBack } from './rollback-readiness.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
@@ -60,7 +60,13 @@ declare module '../../../engine/context/per-run-state.ts' {
 export function withSaveDecision(shutDown: MachineStepHandler): MachineStepHandler {
   return {
     ...shutDown,
-    remember: async (step, context) => ({ ...(await shutDown.remember?.(step, context)), ...(await decideSave(step, context)) }),
+    remember: async (step, context) => {
+      await assertGuestOutsideHa(step, context);
+      // A node that cannot be reached is waited for. Otherwise the guest would count as one that cannot be saved.
+      const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+      await watchNode(step, context, () => isGuestStopped(hostShell, guest));
+      return { ...(await shutDown.remember?.(step, context)), ...(await decideSave(step, context)) };
+    },
   };
 }
 

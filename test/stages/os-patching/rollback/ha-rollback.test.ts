@@ -17,13 +17,7 @@ const outcomes: readonly (readonly [title: string, fault: string, requested: str
   ['a cancellation', 'when: @shut-down done, person: stops', 'started', 'pve2', /works again/],
   ['a crash that outlasts its snapshot', 'when: @shut-down done, kill: agent, restart-after: 2h', 'started', 'pve2', /too old/],
   ['a rollback that fails halfway', 'when: start, guest: 120, fails-next: rollback, times: 2', 'ignored', undefined, /stays locked/],
-  [
-    'the loss of its node',
-    'when: @ha-off done, node: pve2, does: down',
-    'started',
-    'pve1',
-    /not rolled back automatically .*cannot reach pve2/,
-  ],
+  ['the loss of its node', 'when: @ha-off done, node: pve2, does: down', 'started', 'pve1', /HA manager has taken the guest over/],
   ['the loss of its node once it is stopped', 'when: @shut-down done, node: pve2, does: down', 'started', 'pve1', /snapshot \S+ was kept/],
   ['the loss of its node once it is rolled back', 'when: @roll-back done, node: pve2, does: down', 'started', 'pve1', /works again/],
 ];
@@ -31,10 +25,9 @@ for (const [title, fault, requested, runsOn, expected] of outcomes)
   test(`leaves an HA guest as ${requested} after ${title}`, async () => {
     const { world, guest, report } = await patchShop({ kind: 'qemu', isUnderHa: true, isBadUpdate: true, faults: [fault] });
     assert.match(report, expected);
-    // The run may end before the HA manager has started a guest that it has recovered.
-    const service = world.ha.services.find('vm:120');
-    const isUpOrStarting = guest.up || (service?.requested === 'started' && service.state === 'started');
-    assert.deepEqual([service?.requested, isUpOrStarting ? guest.node : undefined], [requested, runsOn]);
+    // The run may end before the HA manager has fenced the node and recovered the guest.
+    await world.clock.pass(5 * 60_000);
+    assert.deepEqual([world.ha.services.find('vm:120')?.requested, guest.up ? guest.node : undefined], [requested, runsOn]);
   });
 
 test('says that HA has given up on a VM that does not start, and how to clear that', async () => {
