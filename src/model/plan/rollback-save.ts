@@ -43,7 +43,9 @@ export function describeSaveDuration(save: RollbackSave, limitMs: number): reado
   const { usuallyS, roughlyS } = save;
   const times = [
     ...(usuallyS === undefined ? [] : [`takes at least ${formatDuration(usuallyS * 1000)}`]),
-    ...(roughlyS === undefined ? [] : [`may take ${formatDuration(roughlyS * 1000)} on a quick storage`]),
+    ...(roughlyS === undefined || roughlyS < (usuallyS ?? 0) + 60
+      ? []
+      : [`may take ${formatDuration(roughlyS * 1000)} on a quick storage`]),
     `is given up after ${formatDuration(limitMs)}`,
   ];
   return [`is down for that whole backup, which ${formatList(times)}`];
