@@ -27,7 +27,8 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
     ...omitUndefined({
       evidence: first.evidence || undefined,
       symptoms: first.symptoms,
-      setback: later && (failedRollback === undefined ? later.headline : formatCauseWithoutAdvice(later)),
+      // The headline of a refused rollback lacks its cause.
+      setback: later && (failedRollback === undefined && later.code !== 'check.blocked' ? later.headline : formatCauseWithoutAdvice(later)),
       rollbackLimit: notes.find(({ code }) => code === 'rollback.withheld')?.headline,
       wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || undefined,
       isUnchanged: judgeTurn(title, state) === 'failed-unchanged' || undefined,
