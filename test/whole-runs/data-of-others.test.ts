@@ -99,6 +99,18 @@ test("on ZFS, the other guest's newer snapshot is deleted through that guest", a
   await call('rollback downloads --yes --no-save', 0);
 });
 
+test("on ZFS, a guest with another's volume waits for its backup storage, and keeps out of that guest's way", async () => {
+  const { site, program, world, call, byHand, getVersion } = await createPair('zfs', 'backup: usb');
+  world.node('pve1').missingStorages.add('usb');
+  site.breakAtNextUpgrade(110);
+  await site.passNights();
+  assert.deepEqual([getVersion(111), world.guest(111).snapshots], [securityFix.from, []], program.log);
+  assert.match(await call('status'), /series was not patched.* usb/);
+  await byHand('pct', 'shutdown', '111');
+  await call('rollback downloads --yes', 0);
+  assert.deepEqual([getVersion(110), world.contents.listLost()], [securityFix.from, []]);
+});
+
 const folder = (options: string): Partial<GuestSpec> => ({
   config: { 'lxc.mount.entry': `/tank/documents srv/documents none ${options} 0 0` },
 });
@@ -121,12 +133,12 @@ for (const [title, inside, more, snapshot, named] of [
     assert.deepEqual([reason, mailed, getVersion(110)], [named, named, named === undefined ? securityFix.from : securityFix.to]);
   });
 
-test('the email about a guest with a backup names its bind mount', async () => {
+test('the plan of a restore names the bind mount that does not go back', async () => {
   const guests = { 110: buildContainer('docs', { pending: [securityFix] }, { config: { mp0: '/tank/documents,mp=/srv' } }) };
-  const { site, readMail } = await createSite(guests, 'all: { backup: usb }');
+  const { site, call } = await createSite(guests, 'all: { backup: usb }');
   site.breakAtNextUpgrade(110);
   await site.passNights();
-  assert.match(readMail(), /left to you, because its data in \/tank\/documents would not go back with it/);
+  assert.match(await call('rollback docs --dry-run', 0), /mp0/);
 });
 
 test('a rollback is refused while it would reset a detached volume, which no save has', async () => {
@@ -165,6 +177,7 @@ test('a guest is left to its owner if the storage for its save goes off after th
   await site.passNights();
   assert.deepEqual([getVersion(110), world.guest(110).up], [securityFix.to, true]);
   const [, command = ''] = /storage usb.*?proxroll (rollback 110 --snapshot [\w-]+)/.exec(readMail()) ?? assert.fail(readMail());
+  assert.match(await call('status'), /was not rolled back automatically \(its present state cannot be saved, because .*storage usb/);
   missingStorages.clear();
   await program.clock.pass(60_000);
   await call(`${command} --yes`, 0);

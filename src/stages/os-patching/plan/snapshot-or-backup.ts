@@ -61,17 +61,19 @@ export async function chooseProtection(
     (await findFreezeHazard(guest, mounts, ['backup', storage], cluster, runtime)) ??
     planBackup(guest, identity, storage, cluster, runtime);
   if (settings.snapshot !== false && obstacle === undefined) {
-    // On ZFS, a snapshot of another guest's volume would be in the way of that guest's rollback. So it is only the last resort.
+    // On ZFS, a snapshot of another guest's volume would be in the way of that guest's rollback, so it does not replace a failed backup.
     const lenders = listVolumeSharers(guest, cluster).filter(
       ({ volume = '', isAttachedToBoth }) => isAttachedToBoth === true && findVolumeOwner(volume) !== guest.vmid,
     );
     const backup = lenders.length > 0 && typeof settings.backup === 'string' ? await planAlternative(settings.backup) : undefined;
     if (backup !== undefined && !('why' in backup)) return { snapshot: false, withoutSnapshot: describeVolumeSharers(lenders), backup };
+    const storages = listGuestStorages(guest, cluster, runtime.ports.shell);
+    if (backup !== undefined && storages.some(({ row }) => row?.plugin === 'zfspool')) return backup;
     return {
       snapshot: true,
       ...omitUndefined({ keeping: await planSnapshotKeeping(guest, cluster, runtime) }),
       ...(await readRollbackLimits(machine, cluster, runtime)),
-      hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, listGuestStorages(guest, cluster, runtime.ports.shell))),
+      hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, storages)),
     };
   }
   const unprotected = { snapshot: false, ...omitUndefined({ withoutSnapshot: obstacle?.why }) };
