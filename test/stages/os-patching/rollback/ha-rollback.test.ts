@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { patchShop } from '../shop-run.ts';
+import type { VirtualClock } from '../../../../sim/runtime/virtual-clock.ts';
 
 test('stops an HA guest once for its rollback, and hands it back running where it was', async () => {
   const { world, guest, rollbacks } = await patchShop({ kind: 'qemu', isUnderHa: true, isBadUpdate: true });
@@ -26,7 +27,7 @@ for (const [title, fault, requested, runsOn, expected] of outcomes)
     const { world, guest, report } = await patchShop({ kind: 'qemu', isUnderHa: true, isBadUpdate: true, faults: [fault] });
     assert.match(report, expected);
     // The run may end before the HA manager has fenced the node and recovered the guest.
-    await world.clock.pass(5 * 60_000);
+    await (world.timers as VirtualClock).pass(5 * 60_000);
     assert.deepEqual([world.ha.services.find('vm:120')?.requested, guest.up ? guest.node : undefined], [requested, runsOn]);
   });
 
