@@ -9,7 +9,7 @@ import { catchTransientError } from '../../engine/errors/transient-errors.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../engine/journal/run-state-reducer.ts';
 import { withStoreLock } from '../../engine/locks/store-lock.ts';
-import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
+import { updateMachineRecords } from '../../engine/records/record-store.ts';
 import { listUnfinishedRollbacks } from '../../engine/records/run-copies.ts';
 import { listUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -27,7 +27,7 @@ import type { SavedGuest } from '../../stages/os-patching/saved-state/retrieval-
 import { guestBackupsQuery } from '../../stages/pve/clients/stored-backups.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { createEndedRunContext } from '../problems/ended-run-context.ts';
-import { findSaveStorage, locateSavedGuest } from './list-saves.ts';
+import { findSaveStorage, locateSavedGuest, readRecordsWithAllSaves } from './list-saves.ts';
 import { isSameCopy } from '../../model/records/guest-copy.ts';
 import { deleteZfsSave } from './zfs-saves.ts';
 
@@ -60,7 +60,7 @@ export async function deleteSaves(
   const work = async (): Promise<readonly SaveDeletion[] | 'busy'> => {
     const cluster = await discoverCluster(runtime);
     const deletions: SaveDeletion[] = [];
-    for (const record of await readMachineRecords(ports.store, cluster)) {
+    for (const record of await readRecordsWithAllSaves(runtime, cluster)) {
       const guest = locateSavedGuest(record, cluster);
       if (guest?.vmid !== vmid) continue;
       for (const save of listSaves(record).filter(({ name }) => names.includes(name))) {

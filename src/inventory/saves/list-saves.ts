@@ -15,6 +15,8 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { findBackupStorageRow } from '../problems/missing-backups.ts';
 import { getZfsSaveBase } from '../../model/guests/zfs-save.ts';
 import { lookUpZfsSave } from './zfs-saves.ts';
+import { addCopiesOfRun } from '../../engine/records/run-copies.ts';
+import { listUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
 
 export interface ListedSave {
   readonly machine: string;
@@ -37,7 +39,7 @@ export interface ListedSave {
 export async function listExistingSaves(runtime: Runtime, vmid?: number): Promise<readonly ListedSave[]> {
   const cluster = await discoverCluster(runtime);
   const listed: ListedSave[] = [];
-  for (const record of await readMachineRecords(runtime.ports.store, cluster)) {
+  for (const record of await readRecordsWithAllSaves(runtime, cluster)) {
     const guest = locateSavedGuest(record, cluster);
     if (guest === undefined || guest.vmid !== (vmid ?? guest.vmid)) continue;
     for (const save of listSaves(forgetDeletedSnapshots(record, cluster))) {
@@ -51,6 +53,12 @@ export async function listExistingSaves(runtime: Runtime, vmid?: number): Promis
     }
   }
   return listed;
+}
+
+/** A save is in its guest's record only once the turn has ended, but it may be the only copy before that. */
+export async function readRecordsWithAllSaves({ ports }: Runtime, cluster: ClusterState): Promise<readonly MachineRecord[]> {
+  const runs = await listUnfinishedRuns(ports.store);
+  return (await readMachineRecords(ports.store, cluster)).map((record) => runs.reduce(addCopiesOfRun, record));
 }
 
 function findLostBase({ zfs }: Save, { facts }: SavedGuest): string | undefined {

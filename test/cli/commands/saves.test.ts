@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { Owner } from '../../docs/manual/owner.ts';
 import { container, pending } from '../../docs/manual/sites.ts';
+import { buildContainer, NightlySite, securityFix } from '../../engine/records/nightly-site.ts';
 
 const gib = 2 ** 30;
 const flatten = (text: string): string => text.replaceAll(/\s+/g, ' ');
@@ -110,4 +111,21 @@ test('refuses to delete without a guest, or for a guest that it does not know', 
   assert.match(await owner.type('proxroll saves flims --delete --yes', 2), /knows no guest flims/);
   assert.match(await owner.type('proxroll saves 103 --delete --json', 2), /needs a confirmation/);
   assert.equal(listSaves().length, 1);
+});
+
+test('lists a save while its run is interrupted, and does not delete it then', async () => {
+  const site = await NightlySite.create({ 110: buildContainer('wiki', { pending: [securityFix] }) }, 'guests.patch: { wiki: true }');
+  const { program } = site;
+  await program.calls(['updates', '--refresh']);
+  const before = new Map(program.disk.files);
+  site.breakAtNextUpgrade(110);
+  await site.passNights();
+  // This is the state folder as a power cut before the guest's start would have left it.
+  const [path = '', journal = ''] = [...program.disk.files].find(([name]) => name.endsWith('/journal.jsonl')) ?? [];
+  const lines = journal.split('\n');
+  const end = lines.findIndex((line) => line.includes('"step.started"') && line.includes('/start"'));
+  program.disk.files.clear();
+  for (const [name, text] of before.set(path, `${lines.slice(0, end).join('\n')}\n`)) program.disk.files.set(name, text);
+  assert.match((await program.calls(['saves', '110'])).out, /saved .* in ZFS dataset proxroll-save-110/);
+  assert.match((await program.calls(['saves', '110', '--delete', '--yes'])).out, /stays: its rollback has not been finished/);
 });
