@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
-import { isIP } from 'node:net';
+import { isIP, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import {
@@ -20,11 +20,18 @@ import {
 import type { ServerAddress } from '../../ports/net.ts';
 
 /**
+ * Node.js 20 gives up each address of a server but the last after 250 ms, which a distant one cannot meet. This limit covers a handshake
+ * that loses two packets, and leaves a notification time for the second address if the first is silent.
+ */
+const addressTimeoutMs = 5000;
+
+/**
  * Creates the HTTP client.
  *
  * @param accepted Returns the certificate fingerprint that the administrator has trusted for an origin.
  */
 export function createHttpClient(accepted: (origin: string) => Promise<string | undefined> = () => Promise.resolve(undefined)): HttpClient {
+  setDefaultAutoSelectFamilyAttemptTimeout(addressTimeoutMs);
   return {
     async send(request) {
       const signal = AbortSignal.timeout(request.deadlineMs);

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import dns, { type LookupOptions } from 'node:dns';
+import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { connect, type AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
+import { Worker } from 'node:worker_threads';
 import { createHttpClient } from '../../../src/adapters/network/http-client.ts';
 import { HttpRequestError, maxResponseBodyLength, type HttpRequest } from '../../../src/ports/http.ts';
 import { createSelfSignedCertificate } from '../../builders/certificate.ts';
@@ -132,4 +135,37 @@ test('rejects an invalid address without echoing it', async () => {
   const { kind, message } = await failure(to(`not an address ${secret}`));
   assert.equal(kind, 'unreachable');
   assert.ok(!message.includes(secret));
+});
+
+/** Its accept queue is full for 600 ms, so the kernel completes the handshake only when it repeats the first packet after a second. */
+const distantServer = `
+const { parentPort, workerData: gate } = require('node:worker_threads');
+const server = require('node:http').createServer((_request, response) => response.end('arrived'));
+server.listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
+  parentPort.postMessage(server.address().port);
+  Atomics.wait(gate, 0, 0);
+  Atomics.wait(gate, 0, 1, 600);
+});`;
+
+test('reaches a server whose handshake takes a second, although its IPv6 address does not work', async (t) => {
+  const gate = new Int32Array(new SharedArrayBuffer(4));
+  const worker = new Worker(distantServer, { eval: true, workerData: gate, execArgv: [] });
+  const [port] = (await once(worker, 'message')) as [number];
+  const queued = [connect(port, '127.0.0.1'), connect(port, '127.0.0.1')];
+  t.after(async () => {
+    for (const socket of queued) socket.destroy();
+    await worker.terminate();
+  });
+  await Promise.all(queued.map((socket) => once(socket, 'connect')));
+  const addresses = [
+    { address: '127.0.0.1', family: 4 },
+    { address: '::1', family: 6 },
+  ];
+  t.mock.method(dns, 'lookup', (_name: string, { all }: LookupOptions, done: (...result: unknown[]) => void) => {
+    Atomics.store(gate, 0, 1);
+    Atomics.notify(gate, 0);
+    process.nextTick(() => (all === true ? done(null, addresses) : done(null, '127.0.0.1', 4)));
+  });
+  const { body } = await http.send({ method: 'GET', url: `http://ntfy.example.org:${port}/`, deadlineMs: 10_000 });
+  assert.equal(body, 'arrived');
 });
