@@ -21,7 +21,6 @@ export function renderManual(root: string): string {
   const paths = [frontPage, ...docs.sort().map((name) => `docs/${name}`), 'SECURITY.md', 'TESTING.md'];
   const pages = sortPages(paths.map((path) => renderPage(path, paths, read)));
   const contents = pages.find(({ path }) => path === contentsPage);
-  const { version } = JSON.parse(String(read('package.json'))) as { version: string };
   const script = compile(String(read('docgen/manual/browser/search.ts')));
   const scriptHash = createHash('sha256').update(script).digest('base64');
   return markup`<!doctype html>
@@ -34,7 +33,7 @@ export function renderManual(root: string): string {
 <style>${{ source: `${cssColourVariables}\n${String(read('docgen/manual/browser/style.css'))}` }}</style>
 </head>
 <body>
-<header><a class="brand" href="#README">proxroll <small>${version}</small></a>
+<header><a class="brand" href="#README">proxroll</a>
 <input type="search" aria-label="Search the manual" placeholder="Search" hidden>
 ${contents === undefined ? [] : [markup`<a href="#${contents.id}">Contents</a>`]}</header>
 <nav aria-label="Pages">${renderNavigation(pages, contents)}</nav>
