@@ -24,6 +24,7 @@ import type { Clock } from '../ports/clock.ts';
 import type { MachineTrustStore } from '../ports/machine-keys.ts';
 import type { ServiceInstaller } from '../ports/service-installer.ts';
 import type { RunTimer } from '../ports/timer.ts';
+import type { ReceiverTest } from '../model/notifications/receiver-health.ts';
 import type { UpcomingRun } from '../notifications/upcoming-run-message.ts';
 import type { RunView } from './output/live-view.ts';
 import type { Terminal } from '../report/terminal/terminal.ts';
@@ -380,8 +381,8 @@ export interface CliActions {
   /** Finds what the failures of other machines still keep from this one, of the versions whose rejections have just been lifted. */
   findRemainingWait(machine: string, lifted: readonly Rejection[]): Promise<RemainingWait | undefined>;
   readOpenProblems(): Promise<readonly MachineProblem[]>;
-  /** Ends the problems of the receivers that have been removed from the configuration, and of these, which have just got a message. */
-  reviewReceivers(working: readonly string[]): Promise<void>;
+  /** Ends the problems of the receivers that have been removed from the configuration, and opens or ends those of the tested ones. */
+  reviewReceivers(tests: readonly ReceiverTest[]): Promise<void>;
   readMachineRecords(): Promise<readonly MachineRecord[]>;
   /** Returns the records without the snapshots and backups that the cluster no longer has. */
   omitDeletedCopies(records: readonly MachineRecord[]): Promise<readonly MachineRecord[]>;

@@ -84,6 +84,13 @@ for (const [repair, receivers] of [
     assert.deepEqual(await listProblems(), []);
   });
 
+test('a failed test opens the problem of its receiver at once', async () => {
+  const { program, listProblems } = await createSite(office, phone);
+  await program.calls(['notify', 'test']);
+  assert.deepEqual(await listProblems(), ['receiver office/receiver']);
+  assert.match((await program.calls(['status'])).out, /receiver office is not getting its messages[^]*refused the login/);
+});
+
 test('root gets a weekly mail if the only receiver fails, until messages are turned off', async () => {
   const { program, rootMails, refreshAfter, listProblems } = await createSite(office);
   for (const hours of [25, 24]) await refreshAfter(hours);

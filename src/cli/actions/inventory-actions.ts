@@ -16,7 +16,7 @@ import { omitDeletedCopies } from '../../inventory/problems/existing-copies.ts';
 import { storeOutsideRollbacks } from '../../stages/os-patching/rollback/outside-rollbacks.ts';
 import { reviewOpenProblems } from '../../inventory/problems/review-problems.ts';
 import { updateReceiverHealth } from '../../engine/records/receiver-file.ts';
-import { applyDeliveryAttempt } from '../../model/notifications/receiver-health.ts';
+import { applyDeliveryAttempt, type ReceiverTest } from '../../model/notifications/receiver-health.ts';
 import { readMachineRecords, readOpenProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { recheckUpdatedMachines } from '../../inventory/problems/late-failures.ts';
@@ -78,8 +78,8 @@ export function createInventoryActions(
     if (cluster.known && !(await isServiceActive()))
       await saveRefreshedInventory(runtime.ports, (await collect(cluster.value, { only })).inventory);
   };
-  const reviewReceivers = async (working: readonly string[] = []): Promise<void> => {
-    const attempts = working.map((receiver) => ({ receiver, result: { kind: 'delivered' }, messageAtMs: clock.now() }) as const);
+  const reviewReceivers = async (tests: readonly ReceiverTest[] = []): Promise<void> => {
+    const attempts = tests.map((test) => ({ ...test, messageAtMs: clock.now(), isTest: true }) as const);
     await updateReceiverHealth(runtime.ports, (before) =>
       attempts
         .reduce((health, attempt) => applyDeliveryAttempt(health, attempt, clock.now()), before)

@@ -66,12 +66,17 @@ export async function testReceivers(session: CliSession, requested: readonly str
   session.exit = results.every(({ delivered }) => delivered) ? Exit.ok : Exit.usage;
 }
 
-/** Ends the problems of the receivers that work again, or have been removed. */
+/** Opens the problems of the receivers that fail, and ends those of the receivers that work again or have been removed. */
 async function recordTest(session: CliSession, results: readonly NotificationTestResult[]): Promise<void> {
   const actions = await session.connectWithoutSecrets().catch((error: unknown) => {
-    // The test also works without root, and on a machine that is no node. There is no problem to end there.
+    // The test also works without root, and on a machine that is no node. No problem is stored there.
     if (error instanceof CommandRefusedError) return undefined;
     throw error;
   });
-  await actions?.reviewReceivers(results.flatMap(({ receiver, delivered }) => (delivered ? receiver : [])));
+  await actions?.reviewReceivers(
+    results.map(({ receiver, delivered, why = '' }) => ({
+      receiver,
+      result: delivered ? { kind: 'delivered' } : { kind: 'refused', why },
+    })),
+  );
 }

@@ -20,7 +20,11 @@ export interface DeliveryAttempt {
   /** Its reason must not contain secrets. */
   readonly result: DeliveryResult;
   readonly messageAtMs: number;
+  /** Nothing repeats a test message, so its failure opens the problem at once. */
+  readonly isTest?: true;
 }
+
+export type ReceiverTest = Pick<DeliveryAttempt, 'receiver' | 'result'>;
 
 const graceMs = 86_400_000;
 const maxReasonLength = 200;
@@ -38,17 +42,18 @@ export function applyDeliveryAttempt(
 
 function getNextHealth(
   before: ReceiverHealth | undefined,
-  { receiver, result, messageAtMs }: DeliveryAttempt,
+  { receiver, result, messageAtMs, isTest }: DeliveryAttempt,
   nowMs: number,
 ): ReceiverHealth | undefined {
   if (result.kind === 'delivered')
     return before === undefined || before.state === 'recovered' ? before : { receiver, state: 'recovered', sinceMs: nowMs };
   // A receiver may refuse one message for good and accept the later ones. The retries of that message must not reopen the problem.
   if (before?.state === 'recovered' && messageAtMs < before.sinceMs && before.sinceMs <= nowMs) return before;
-  if (before === undefined || before.state === 'recovered') return { receiver, state: 'retrying', sinceMs: nowMs };
-  const sinceMs = Math.min(before.sinceMs, nowMs);
-  if (before.state === 'retrying' && nowMs - sinceMs < graceMs) return { ...before, sinceMs };
-  return { ...before, state: 'failing', sinceMs, why: toSingleLine(result.why, maxReasonLength) };
+  const failure =
+    before === undefined || before.state === 'recovered' ? ({ receiver, state: 'retrying', sinceMs: nowMs } as const) : before;
+  const sinceMs = Math.min(failure.sinceMs, nowMs);
+  if (failure.state === 'retrying' && isTest !== true && nowMs - sinceMs < graceMs) return { ...failure, sinceMs };
+  return { ...failure, state: 'failing', sinceMs, why: toSingleLine(result.why, maxReasonLength) };
 }
 
 export function listReceiverProblems(receivers: readonly ReceiverHealth[]): readonly MachineProblem[] {
