@@ -5,7 +5,7 @@ import { createFileStateStore } from './adapters/files/file-store.ts';
 import { createGuestShell } from './adapters/shell/guest-shell.ts';
 import { createLocalShell } from './adapters/shell/local-shell.ts';
 import { readTrustedCertFingerprint, getMachineHostKeyFiles, getSshPrivateKeyPath } from './adapters/ssh/machine-keys.ts';
-import { serveMetrics, writeMetricsTextfile } from './adapters/network/metrics-export.ts';
+import { getMetricsFilePath, serveMetrics, writeMetricsTextfile } from './adapters/network/metrics-export.ts';
 import { createHttpClient } from './adapters/network/http-client.ts';
 import { createNetworkProbeClient } from './adapters/network/tcp-dns-client.ts';
 import { clusterPrivateKeyFiles } from './adapters/ssh/ssh-connection.ts';
@@ -23,6 +23,7 @@ import { CommandFailedError, type HostShell } from './clients/core/command.ts';
 import { pveVersionQuery } from './clients/linux/host.ts';
 import { runQuery } from './clients/core/query.ts';
 import { webUiEnabledSymlink } from './clients/linux/systemd/proxroll-units.ts';
+import { isMetricsFileWanted } from './config/metrics-request.ts';
 import type { Config } from './config/schema.ts';
 import { createInventoryListener } from './inventory/run-listener.ts';
 import { createUnexpectedErrorLogger, createCommandLogger } from './logging/debug-log.ts';
@@ -125,7 +126,7 @@ export async function connect(
     listener: await createRunListener(runtime, loaded, log),
     redact: loaded.redact,
     warn: (text) => log.warn(text),
-    hasTextfileFolder: existsSync(config.metrics.textfile_folder),
+    writesMetricsFile: writesMetricsFile(config),
     writeTextfile: (text) => writeMetricsTextfile(config.metrics.textfile_folder, text),
     serveMetrics,
     getStopSignal: () => {
@@ -136,12 +137,17 @@ export async function connect(
   });
 }
 
+function writesMetricsFile(config: Config): boolean {
+  const folder = config.metrics.textfile_folder;
+  return existsSync(folder) && isMetricsFileWanted(config, existsSync(getMetricsFilePath(folder)));
+}
+
 /** Creates the event listeners for the inventory, metrics and notifications. Optional modules are imported only if they are needed. */
 async function createRunListener(runtime: Runtime, loaded: NotificationReceiverSet, log: Logger): Promise<RunListener> {
   const { clock, store } = runtime.ports;
   const listeners: RunListener[] = [];
   const { textfile_folder } = runtime.config.metrics;
-  if (existsSync(textfile_folder)) {
+  if (writesMetricsFile(runtime.config)) {
     const { createMetricsListener } = await import('./metrics/export.ts');
     const write = async (text: string) => (await writeMetricsTextfile(textfile_folder, text)) !== undefined;
     listeners.push(createMetricsListener(runtime, { write, onError: (err) => log.warn({ err }, 'the metrics file could not be written') }));

@@ -103,7 +103,7 @@ test('exports apt progress per machine only while the run is active', async () =
   };
   const service = await SimulatedProgram.make({ world, config: '{}', ownNode: 'pve1', hooks: [scrape] });
   await service.runs();
-  const written = service.figures.map(({ text }) => aptIn(text));
+  const written = service.metricsTexts.map(({ text }) => aptIn(text));
   const labels = String.raw`\{stage="pve",machine="pve3",action="(downloading|unpacking|setting up)",cluster="prod"\}`;
   for (const reported of [written.flat(), (await Promise.all(scrapes)).flatMap(aptIn)]) {
     assert.match(reported.join('\n'), new RegExp(String.raw`^proxroll_apt_packages${labels} 11$`, 'm'));

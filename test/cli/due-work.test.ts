@@ -31,7 +31,7 @@ for (const [kind, config, option] of [
     assert.deepEqual([await site.fire('04-05 04:00'), site.nextAttempt, site.wakeTime], [3, inOneWeek, '04-12 04:00']);
     repair();
     assert.match(await site.type('status --verbose'), /next run: Sun 2026-04-12 04:00, to retry the work that is still due/);
-    if (option !== '') assert.match(site.program.figures.at(-1)?.text ?? '', /schedule_next_run_timestamp_seconds\S+ 1775966400\n/);
+    if (option !== '') assert.match(site.program.metricsTexts.at(-1)?.text ?? '', /schedule_next_run_timestamp_seconds\S+ 1775966400\n/);
     await site.advanceTo('04-11 05:00');
     assert.match(await site.type('notify plan'), /next run on 2026-04-12 04:00; its plan was sent/);
     assert.deepEqual([await site.fire('04-12 04:00'), site.isPatched, site.wakeTime], [0, true, undefined]);

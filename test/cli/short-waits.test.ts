@@ -95,14 +95,14 @@ test('a pause and a cancellation inspect no machine, and the planned machines ar
       [],
     );
     assert.equal(await readStatuses(program), 'unknown, unknown');
-    assert.match(program.figures.at(-1)?.text ?? '', /^proxroll_update_status\{.*machine="pve1".*status="unknown".*\} 1$/m);
-    assert.doesNotMatch(program.figures.at(-1)?.text ?? '', /^proxroll_node_reboot_due\{.* 0$/m);
+    assert.match(program.metricsTexts.at(-1)?.text ?? '', /^proxroll_update_status\{.*machine="pve1".*status="unknown".*\} 1$/m);
+    assert.doesNotMatch(program.metricsTexts.at(-1)?.text ?? '', /^proxroll_node_reboot_due\{.* 0$/m);
     assert.equal(program.disk.files.delete('inventory-due'), true);
 
     const before = program.commands.length;
     assert.equal((await program.calls(['updates', '--after-run'])).exit, Exit.ok);
     assert.equal(await readStatuses(program), 'security, security');
-    assert.match(program.figures.at(-1)?.text ?? '', /^proxroll_update_status\{.*machine="pve1".*status="security-updates".*\} 1$/m);
+    assert.match(program.metricsTexts.at(-1)?.text ?? '', /^proxroll_update_status\{.*machine="pve1".*status="security-updates".*\} 1$/m);
     assert.ok(!program.commands.slice(before).some(({ command }) => command.argv.join(' ').includes('--error-on=any update')));
   }
 });

@@ -12,6 +12,7 @@ import { createMetricsListener } from '../../src/metrics/export.ts';
 import { combineRunListeners, createNotificationListener } from '../../src/cli/actions/run-listeners.ts';
 import { createCliActions } from '../../src/cli/actions/cli-actions.ts';
 import { formatSecretProblem, createNotificationReceiverSet } from '../../src/cli/actions/notifications/loaded-receivers.ts';
+import { isMetricsFileWanted } from '../../src/config/metrics-request.ts';
 import { parseConfigText } from '../../src/config/load.ts';
 import { parseWebUiActionResult, type WebUiAction, type WebUiActionResult } from '../../src/web/page-actions.ts';
 import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSourceReader } from '../../src/config/secrets.ts';
@@ -97,7 +98,9 @@ export class SimulatedProgram {
   readonly http: SimHttp;
   /** Collects what the service logs. */
   log = '';
-  /** Collects each version of the metrics file, with the time at which it was written. */
+  /** Collects each version of the metrics that runs and refreshes produce, whether or not the owner has asked for the file. */
+  readonly metricsTexts: { readonly atMs: number; readonly text: string }[] = [];
+  /** Collects those that have reached node_exporter's folder. The file exists unless this is empty. */
   readonly figures: { readonly atMs: number; readonly text: string }[] = [];
   /** Collects every command that was run on any host. */
   readonly commands: { readonly host: string; readonly command: ShellCommand }[] = [];
@@ -349,7 +352,13 @@ export class SimulatedProgram {
       };
       const notifies = createSiteNotifier(site, { ...loaded, deliver }, log);
       const alarms = createAlarmLog(ports.store, (err) => log.warn({ err }, 'no record of an alarm'));
-      const write = (text: string) => Promise.resolve(this.figures.push({ atMs: clock.now(), text }) > 0);
+      const isPublished = argv[0] === 'metrics' || isMetricsFileWanted(config, this.figures.length > 0);
+      const write = (text: string): Promise<boolean> => {
+        const version = { atMs: clock.now(), text };
+        this.metricsTexts.push(version);
+        if (isPublished) this.figures.push(version);
+        return Promise.resolve(true);
+      };
       return createCliActions(site, {
         globals,
         ...omitUndefined({ caller: globals.caller ?? to.caller }),
@@ -362,7 +371,7 @@ export class SimulatedProgram {
           createMetricsListener(site, { write, onError: (err) => log.warn({ err }, 'no figures') }),
           createNotificationListener(notifies, clock, host, site.config.web_address, false, alarms, site),
         ]),
-        hasTextfileFolder: true,
+        writesMetricsFile: true,
         writeTextfile: (text) => write(text).then(() => 'proxroll.prom'),
         serveMetrics: () => Promise.reject(new Error('nobody scrapes here')),
       });

@@ -289,12 +289,12 @@ test('the hourly check starts the service if a waiting run would sleep through i
 test('the metrics show a waiting run that another has passed, until a cancellation clears the way for manual work', async () => {
   const site = await createWaitingSite();
   await site.fireTimer('02T04:00');
-  assert.match(site.program.figures.at(-1)?.text ?? '', /^proxroll_run_paused\{.*\} 1$/m);
+  assert.match(site.program.metricsTexts.at(-1)?.text ?? '', /^proxroll_run_paused\{.*\} 1$/m);
   assert.match(await site.type('metrics'), /proxroll_run_paused\{\S*\} 1/);
   assert.match(await site.type('run pve2 --yes'), /proxroll resume --now.*proxroll cancel/);
   await site.type('cancel');
   assert.equal(site.program.disk.files.has('wake-at'), false);
-  assert.match(site.program.figures.at(-1)?.text ?? '', /^proxroll_run_paused\{.*\} 0$/m);
+  assert.match(site.program.metricsTexts.at(-1)?.text ?? '', /^proxroll_run_paused\{.*\} 0$/m);
   assert.match(await site.type('drain pve2 --yes'), /proxroll undrain pve2/);
 });
 

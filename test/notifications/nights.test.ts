@@ -122,7 +122,7 @@ schedules:
   monthly: { schedule: first sunday 04:00 }`,
   );
   await refresh(2);
-  const series = (program.figures.at(-1)?.text ?? '').matchAll(/^proxroll_work_deadline.*machine="(.*?)".* (\d+)$/gm);
+  const series = (program.metricsTexts.at(-1)?.text ?? '').matchAll(/^proxroll_work_deadline.*machine="(.*?)".* (\d+)$/gm);
   assert.deepEqual(
     [...series].map(([, machine, seconds]) => [machine, new Date(Number(seconds) * 1000).toISOString()]),
     [

@@ -25,7 +25,7 @@ export async function readViews(program: SimulatedProgram): Promise<Readonly<Rec
       'report --json': JSON.parse(await print('report --json')) as View,
       'report --html': parseHtmlReport(await print('report --html')),
       metrics: parseMetrics(await print('metrics')),
-      'metrics file': parseMetrics(program.figures.at(-1)?.text ?? ''),
+      'metrics file': parseMetrics(program.metricsTexts.at(-1)?.text ?? ''),
       'web report': parseHtmlReport((await page.get(`/runs/${status.run}`)).body),
       'web overview': parseOverview((await page.get('/')).body),
     };

@@ -166,7 +166,7 @@ export async function createMarkedSite({
       ...hostFiles.read(),
       log: program.log,
       messages: JSON.stringify([letters, program.http.sent.map(({ request }) => request.body)]),
-      metrics: JSON.stringify(program.figures),
+      metrics: JSON.stringify(program.metricsTexts),
       'service status': program.status.join(),
     }),
     readBundle: async () => {

@@ -133,7 +133,7 @@ function startSite(options: YearOptions, program: SimulatedProgram, seen: Observ
   repeatDaily(clock, '12:00', () => void observeNoon());
   repeatDaily(clock, '01:00', () => {
     sampler.sampleSettings();
-    program.figures.length = 0;
+    program.metricsTexts.length = 0;
     program.status.length = 0;
     world.tasks.all.splice(0, world.tasks.all.length - keptTasks);
   });

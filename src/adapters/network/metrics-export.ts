@@ -44,7 +44,9 @@ export async function serveMetrics(
   };
 }
 
-const fileName = 'proxroll.prom';
+export function getMetricsFilePath(folder: string): string {
+  return join(folder, 'proxroll.prom');
+}
 
 /**
  * Writes the metrics to a new temporary file and renames that into place. An existing file is never opened, because the folder belongs to
@@ -59,7 +61,7 @@ export async function writeMetricsTextfile(folder: string, text: string): Promis
     throw error;
   });
   if (stats?.isDirectory() !== true) return undefined;
-  const file = join(folder, fileName);
+  const file = getMetricsFilePath(folder);
   // node_exporter ignores the temporary file, because it only reads files whose names end in `.prom`.
   const temporary = `${file}.${randomBytes(8).toString('hex')}`;
   const handle = await open(temporary, 'wx', 0o644);

@@ -20,8 +20,8 @@ export interface CliActionDependencies {
   /** Logs a problem that does not change the outcome of the command. */
   readonly warn: (text: string) => void;
   readonly listener: RunListener;
-  /** True if the folder of node_exporter's textfile collector exists, so that collecting metrics for it is worthwhile. */
-  readonly hasTextfileFolder?: boolean;
+  /** True if the owner wants the file for node_exporter's textfile collector, and its folder exists. */
+  readonly writesMetricsFile?: boolean;
   /**
    * Writes the metrics file for node_exporter's textfile collector. Returns the file's path, or `undefined` if its folder does not exist.
    */

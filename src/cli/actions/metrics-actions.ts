@@ -22,8 +22,8 @@ export function createMetricsActions(
     writeTextfile,
     serveMetrics,
     warn,
-    hasTextfileFolder,
-  }: Pick<CliActionDependencies, 'hasTextfileFolder' | 'getStopSignal' | 'writeTextfile' | 'serveMetrics' | 'warn'>,
+    writesMetricsFile,
+  }: Pick<CliActionDependencies, 'writesMetricsFile' | 'getStopSignal' | 'writeTextfile' | 'serveMetrics' | 'warn'>,
 ): Pick<CliActions, 'metrics' | 'writeMetrics' | 'inspectAfterRun' | 'listen'> {
   const { store, clock } = runtime.ports;
   const collect = async (): Promise<ClusterMetrics> => {
@@ -37,7 +37,7 @@ export function createMetricsActions(
     inspectAfterRun: async () => {
       // A run that has been started or resumed meanwhile writes the metrics itself, and sees to the inventory when it ends.
       if (await isServiceActive()) return;
-      if (hasTextfileFolder !== true) return inspectAndSaveInventory(runtime);
+      if (writesMetricsFile !== true) return inspectAndSaveInventory(runtime);
       // Collecting the metrics also saves the inventory.
       const text = await formatPrometheusMetrics(await collect());
       if (!(await isServiceActive())) await writeTextfile(text);

@@ -269,7 +269,7 @@ export const keysSchema = z.strictObject({
       textfile_folder: absolutePathSchema
         .default('/var/lib/prometheus/node-exporter')
         .describe(
-          "The folder of node_exporter's textfile collector. `proxroll.prom` is written there during a run and by `proxroll metrics`. If the folder does not exist, nothing is written.",
+          "The folder of node_exporter's textfile collector. `proxroll metrics --textfile` writes `proxroll.prom` there. Runs and refreshes write it only if it exists or this key is set. The folder must exist.",
         ),
       all_guests: booleanKey(
         false,

@@ -113,7 +113,7 @@ test('refreshes the package lists of enrolled machines, and never enters a guest
 test('rewrites the metrics file after a refresh, so that alerts follow the inventory between runs', async () => {
   const program = await createCluster('{}', { pve3: { pending: [openssl] } });
   await program.calls(['updates', '--refresh']);
-  assert.match(program.figures.at(-1)?.text ?? '', /^proxroll_updates_security\{stage="pve",machine="pve3",cluster="prod"\} 1$/m);
+  assert.match(program.metricsTexts.at(-1)?.text ?? '', /^proxroll_updates_security\{stage="pve",machine="pve3",cluster="prod"\} 1$/m);
 });
 
 test('shows the true state of a held and an excluded node', async () => {

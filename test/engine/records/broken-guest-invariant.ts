@@ -93,7 +93,7 @@ class BrokenGuestInvariant {
       updates.out.replaceAll(/\s+/g, ' ').includes(`(guest ${vmid}, since `) && !updates.out.includes(`${title} (${name}): up to date`),
       `${title} is broken, but updates says:\n${updates.out}`,
     );
-    const series = this.program.figures.at(-1)?.text.split('\n') ?? [];
+    const series = this.program.metricsTexts.at(-1)?.text.split('\n') ?? [];
     assert.ok(
       !series.some((line) => line.includes(title) && line.includes('status="up-to-date"')),
       `${title} is broken, but its metric says up-to-date`,

@@ -35,12 +35,12 @@ test('status and the metrics show damage with its age and remedy until a refresh
   );
   assert.match((await program.calls(['status', '--json'])).out, /"kind": "damage"/);
   assert.match(
-    program.figures.at(-1)?.text ?? '',
+    program.metricsTexts.at(-1)?.text ?? '',
     /^proxroll_problem_since_timestamp_seconds\{.*machine="ct 110 \(media\)".*\} 177242\d{4}/m,
   );
   site.repair(110);
   assert.equal(await readExitAfterRefresh(site), 0);
-  assert.doesNotMatch(program.figures.at(-1)?.text ?? '', /^proxroll_problem_since|^proxroll_machine_failed.* 1$/m);
+  assert.doesNotMatch(program.metricsTexts.at(-1)?.text ?? '', /^proxroll_problem_since|^proxroll_machine_failed.* 1$/m);
 });
 
 test('damage outlasts a reset of the failed unit and a stop of the guest, and ends when the service is disabled', async () => {
