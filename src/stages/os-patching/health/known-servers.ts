@@ -4,6 +4,7 @@
  */
 import type { ServerProtocol, ServerQuestion } from '../clients/server-reply.ts';
 import { listBaselineWorkloads, type MachineHealthBaseline } from './recorded-baseline.ts';
+import type { PublishedPort } from '../clients/published-ports.ts';
 
 interface KnownServer {
   readonly protocol: Exclude<ServerProtocol, 'https'>;
@@ -43,6 +44,23 @@ const knownServers: readonly KnownServer[] = [
   { protocol: 'http', program: /^syncthing$/, mayAsk: (port) => port === 8384 },
 ];
 
+export const dockerProxy = 'docker-proxy';
+
+/** Docker's proxy hides the program, so the port inside the container decides. Unlike the published one, the image has chosen it. */
+const containerPorts: readonly (readonly [ServerProtocol, readonly number[]])[] = [
+  ['dns', [53]],
+  ['https', [443, 8443, 9443]],
+  ['http', [80, 81, 2283, 3000, 3001, 7878, 8000, 8080, 8096, 8123, 8989, 32400]],
+];
+
+/** Returns entries such as `http 8080`, for a baseline's list `published`. */
+export function listPublishedServers(ports: readonly PublishedPort[]): readonly string[] {
+  const servers = ports.flatMap(({ port, containerPort }) =>
+    containerPorts.flatMap(([protocol, usual]) => (usual.includes(containerPort) ? `${protocol} ${port}` : [])),
+  );
+  return [...new Set(servers)];
+}
+
 export interface RecognisedServer extends ServerQuestion {
   readonly program: string;
 }
@@ -50,7 +68,7 @@ export interface RecognisedServer extends ServerQuestion {
 /** Bounds the time that a machine with many silent ports can take. */
 const maxServers = 8;
 
-/** Lists the servers of the services that run steadily and start at boot. */
+/** Lists the servers of the services that run steadily and start at boot, and those in Docker. */
 export function listServersToAsk(baseline: MachineHealthBaseline): readonly RecognisedServer[] {
   const permanent = listBaselineWorkloads(baseline).filter(({ name }) => baseline['services']?.includes(name) === true);
   const isOwned = (socket: string, { service }: KnownServer): boolean =>
@@ -60,18 +78,19 @@ export function listServersToAsk(baseline: MachineHealthBaseline): readonly Reco
 
 /** Lists one server for each port, on the first of the machine's addresses that it listens on. Loopback is exempt from most access lists. */
 export function recogniseServers(
-  { ports = [], programs = [], addresses = [] }: MachineHealthBaseline,
+  { ports = [], programs = [], addresses = [], published = [] }: MachineHealthBaseline,
   isWanted: (socket: string, server: KnownServer) => boolean = () => true,
 ): readonly RecognisedServer[] {
   const byPort = new Map<number, RecognisedServer>();
   for (const [index, socket] of ports.entries()) {
     const [program = '', port] = [programs[index], Number(socket.slice(socket.lastIndexOf(':') + 1))];
     const known = knownServers.find((server) => server.program.test(program) && server.mayAsk(port) && isWanted(socket, server));
-    const host = known && findAddressOfSocket(socket, addresses);
-    if (known === undefined || host === undefined) continue;
+    const inDocker = program === dockerProxy ? containerPorts.find(([one]) => published.includes(`${one} ${port}`))?.[0] : undefined;
+    const protocol = known?.protocol === 'http' && port % 1000 === 443 ? 'https' : (known?.protocol ?? inDocker);
+    const host = protocol && findAddressOfSocket(socket, addresses);
+    if (protocol === undefined || host === undefined) continue;
     const other = byPort.get(port);
     if (other !== undefined && addresses.indexOf(other.host) <= addresses.indexOf(host)) continue;
-    const protocol = known.protocol === 'http' && port % 1000 === 443 ? 'https' : known.protocol;
     byPort.set(port, { protocol, host, port, program: program.replace(/: .*/, '') });
   }
   return [...byPort.values()].sort((one, other) => one.port - other.port);

@@ -1,12 +1,14 @@
 /** Compares what a machine's web, mail and name servers reply before and after its update. */
 import type { HostShell } from '../../../clients/core/command.ts';
-import { errorToUnknownQueryResult, runQueryList } from '../../../clients/core/query.ts';
+import { errorToUnknownQueryResult, runQueryList, tryQuery } from '../../../clients/core/query.ts';
 import { getPlannedSettings } from '../../../engine/context/planned-settings.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { noReply, serverReplyQuery, type ServerQuestion } from '../clients/server-reply.ts';
-import { listServersToAsk, recogniseServers, type RecognisedServer } from './known-servers.ts';
+import { dockerProxy, listPublishedServers, listServersToAsk, recogniseServers, type RecognisedServer } from './known-servers.ts';
 import type { MachineHealthBaseline } from './recorded-baseline.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { publishedPortsQuery } from '../clients/published-ports.ts';
 
 /** The later limit is longer, so that a server that is always slow does not seem to have fallen silent. */
 const timeoutsS = { before: 4, after: 10 };
@@ -49,10 +51,10 @@ export async function observeBaselineReplies(hostShell: HostShell, baseline: Mac
 /** Asks only the ports that a recognised program still holds. The comparison of ports reports those that have closed. */
 export async function observeWorseReplies(
   hostShell: HostShell,
-  { replies = [] }: MachineHealthBaseline,
+  { replies = [], published = [] }: MachineHealthBaseline,
   now: MachineHealthBaseline,
 ): Promise<readonly string[]> {
-  const servers = recogniseServers(now).flatMap((server) => {
+  const servers = recogniseServers({ ...now, published }).flatMap((server) => {
     const key = buildKey(server);
     const before = replies.find((entry) => entry.startsWith(key))?.slice(key.length);
     return before === undefined ? [] : { ...server, before };
@@ -69,6 +71,10 @@ function describeWorseReply({ program, protocol, port }: RecognisedServer, befor
   return `${subject} answers with ${protocol.startsWith('http') ? 'HTTP status ' : ''}${now} instead of ${before}`;
 }
 
+async function observePublishedServers(hostShell: HostShell): Promise<MachineHealthBaseline> {
+  return { published: listPublishedServers(valueOrDefault(await tryQuery(hostShell, publishedPortsQuery), [])) };
+}
+
 function mayProbe(step: MachineStep, context: RunContext): boolean {
   return getPlannedSettings(step, context).probes !== false;
 }
@@ -78,7 +84,10 @@ export async function readBaselineReplies(
   baseline: MachineHealthBaseline,
   context: RunContext,
 ): Promise<MachineHealthBaseline> {
-  return mayProbe(step, context) ? observeBaselineReplies(getHostShell(context, step.node), baseline) : {};
+  if (!mayProbe(step, context)) return {};
+  const hostShell = getHostShell(context, step.node);
+  const docker = baseline['programs']?.includes(dockerProxy) === true ? await observePublishedServers(hostShell) : {};
+  return { ...docker, ...(await observeBaselineReplies(hostShell, { ...baseline, ...docker })) };
 }
 
 export async function readWorseReplies(

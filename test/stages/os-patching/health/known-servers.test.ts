@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { serializeWorkload } from '../../../../src/model/health/workload.ts';
-import { listServersToAsk } from '../../../../src/stages/os-patching/health/known-servers.ts';
+import { listPublishedServers, listServersToAsk } from '../../../../src/stages/os-patching/health/known-servers.ts';
+import * as fc from 'fast-check';
+import { publishedPortsQuery } from '../../../../src/stages/os-patching/clients/published-ports.ts';
+import { parsed } from '../../../clients/command-results.ts';
+import { assertProperty } from '../../../support/property.ts';
 
 function listQuestions(program: string, ports: readonly string[], name = 'app.service', services = [name]): string {
   return listServersToAsk({
@@ -37,3 +41,22 @@ test('asks at most eight ports', () => {
   const sockets = Array.from({ length: 100 }, (_, index) => `*:${7000 + index}`);
   assert.equal(listQuestions('nginx', sockets).split(',').length, 8);
 });
+
+test("asks Docker's published ports according to the port inside the container", () => {
+  const printed =
+    '0.0.0.0:8001-8002->80-81/tcp, [::]:8001-8002->80-81/tcp, 443/tcp\n0.0.0.0:8080->3306/tcp, 0.0.0.0:80->80/udp\n0.0.0.0:53->53/tcp';
+  const published = listPublishedServers(parsed(publishedPortsQuery, printed));
+  const ports = ['*:53', '*:80', '*:443', '*:8001', '*:8002', '*:8080'];
+  const servers = listServersToAsk({ ports, programs: ports.map(() => 'docker-proxy'), addresses: ['192.0.2.5'], published });
+  assert.deepEqual(
+    servers.map(({ protocol, port }) => `${protocol} ${port}`),
+    ['dns 53', 'http 8001', 'http 8002'],
+  );
+});
+
+test('reads any single published port', () =>
+  assertProperty(
+    fc.property(fc.ipV4(), fc.nat(65_535), fc.nat(65_535), (address, port, containerPort) =>
+      assert.deepEqual(parsed(publishedPortsQuery, `${address}:${port}->${containerPort}/tcp\n`), [{ port, containerPort }]),
+    ),
+  ));
