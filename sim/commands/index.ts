@@ -89,6 +89,8 @@ import { simulateNamei } from './system/hook.ts';
 import { simulateRcStatus } from './system/unit-facts.ts';
 import { simulateZfs } from './storage/zfs.ts';
 import { simulateMount } from './files/mount-table.ts';
+import { ephemeralCandidatesScript } from '../../src/clients/linux/ephemeral-workloads.ts';
+import { printEphemeralCandidates } from './system/ephemeral.ts';
 
 export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>> = {
   apk: simulateApk,
@@ -164,7 +166,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   rmdir: simulateRmdir,
   rpm: simulateRpm,
   runuser: simulateRunuser,
-  sh: simulateShellScript,
+  sh: (process) => (process.argv[2] === ephemeralCandidatesScript ? printEphemeralCandidates(process) : simulateShellScript(process)),
   smartctl: simulateSmartctl,
   smbstatus: simulateSmbstatus,
   ss: simulateSsCommand,

@@ -73,12 +73,14 @@ export function bootPlainHost(world: SimEnvironment, machine: SimNode, bootId: s
   machine.bootId = bootId;
   machine.serving.daemon = undefined;
   machine.runningKernel = machine.nextKernel;
+  machine.createdContainers = machine.createdContainers.filter((name) => !machine.ephemeral.includes(`container ${name}`));
   machine.containers = machine.containers
     ?.concat(
       machine.createdContainers.filter((name) => machine.starts.awaitingRestart.has(name) && machine.containers?.includes(name) === false),
     )
-    .filter((name) => !machine.startedByHand.includes(name))
+    .filter((name) => !machine.startedByHand.includes(name) && !machine.ephemeral.includes(`container ${name}`))
     .map((name) => (isSwarmTask(name) ? `${getContainerServiceName(name)}.1.${generateSwarmTaskId(world)}` : name));
+  machine.ephemeral = [];
   machine.services = machine.enabledServices.filter((name) => !machine.failedUnits.includes(name));
   if (machine.apt.installedAtMs.size > 0) failServices(machine, lost);
   for (const name of [...machine.services, ...(machine.containers ?? [])]) machine.starts.recordStart(name, world.timers.now());

@@ -39,6 +39,9 @@ export class SimNode {
   crashingContainers: readonly string[] = [];
   /** The containers and services that do not start at boot. */
   startedByHand: readonly string[] = [];
+  ephemeral: readonly string[] = [];
+  /** False while its network card has no address, although the machine runs. */
+  hasAddress = true;
   /** The containers that exist, whether or not they run. */
   createdContainers: readonly string[] = [];
   readonly starts = new SimStartHistory();
@@ -269,6 +272,7 @@ export function createPlainHost(
     system = 'debian',
     containers,
     startedByHand = [],
+    ephemeral = [],
     services = [],
     failing = [],
     hanging = [],
@@ -300,6 +304,7 @@ export function createPlainHost(
   machine.containers = containers;
   machine.createdContainers = containers ?? [];
   machine.startedByHand = startedByHand;
+  machine.ephemeral = ephemeral;
   machine.updateCommand = updateCommand;
   const serving = { product, settings, changedByUpgrade: changesSettings, renamesLinks, alsoAt, oldSamba };
   Object.assign(machine.serving, serving);

@@ -30,7 +30,7 @@ export function getCommandLatencyMs(world: World, argv: Argv): number {
       if (argv[2] === restartingUnitsScript) return 0;
       // This takes a fraction of a second in a round trip that is made anyway, and is ignored.
       if (argv[3] === 'service-files' || argv[3] === 'boot-partitions' || argv[3] === 'unlocked') return 0;
-      if (argv[3] === 'encrypted-volumes' || argv[3] === 'archive-hook') return 0;
+      if (argv[3] === 'encrypted-volumes' || argv[3] === 'archive-hook' || argv[3] === 'ephemeral') return 0;
       return argv[3] === 'apt-pins' && argv.includes('-s') ? latencies.aptSimulateMs : latencies.localMs;
     case 'pvecm':
       return 300;

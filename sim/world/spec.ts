@@ -275,6 +275,8 @@ export interface OsSpec extends Pick<
   readonly containers?: readonly string[];
   /** Containers that have no restart policy and therefore stay stopped after a reboot. */
   readonly startedByHand?: readonly string[];
+  /** What a boot ends for good, such as `container game` (with `--rm`), `service sync.service` (transient) or `program python bot.py`. */
+  readonly ephemeral?: readonly string[];
   /** It has no effect, because every write is saved before a rollback. Released scenarios may still have the key. */
   readonly databaseFiles?: readonly { readonly path: string; readonly ageMs?: number }[];
   /** Packages whose post-installation script fails. */

@@ -131,6 +131,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'step.retried':
     case 'step.abandoned':
     case 'copy.checked':
+    case 'workloads.starting':
     case 'packages.added':
     case 'ha.moved':
     case 'ha.interrupted':

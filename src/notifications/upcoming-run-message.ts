@@ -33,7 +33,7 @@ import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
 import { isSecurityUpdate, type WithholdingCause } from '../model/packages/package-set.ts';
 import { formatScheduleHoldCommand } from '../model/holds-and-freezes/schedule-hold.ts';
 import { getScheduleName } from '../model/schedules/run-schedule.ts';
-import { formatWorkload, endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
+import { endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../model/guests/backup-job.ts';
 import { cmd, joinText, rich } from '../model/text/rich-text.ts';
 import { describeSuspectUpdates } from '../model/packages/suspect-update.ts';
@@ -43,8 +43,6 @@ import { buildParagraph, describeMachines, groupBy } from './plain/sentences.ts'
 import { describeBlockers } from './plain/pause.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
 import { describeObstacles } from './plain/obstacles.ts';
-import { getShortName } from '../report/status/problem-text.ts';
-import { formatList } from '../model/text/format.ts';
 
 export interface PlanApprovalStatus {
   /** The stored approval. It is missing if no plan has been approved. */
@@ -313,18 +311,7 @@ function listInterruptionFacts(plan: Plan, missingDrivers: readonly Finding[], e
     ['guests down', formatExpectedDowntime(plan, earlierRuns), ...describeDowntime(plan, earlierRuns)],
     ...(plan.endedByRestart === undefined
       ? []
-      : [
-          [
-            endedWorkloadsLabel,
-            formatAllNames(plan.endedByRestart.map(formatEndedWorkloads)),
-            ...plan.endedByRestart.map(({ machine, workloads }) =>
-              buildParagraph(
-                'important',
-                `On ${getShortName(machine)}, ${formatList(workloads.map(formatWorkload))} ${endedWorkloadsLabel}`,
-              ),
-            ),
-          ] as const,
-        ]),
+      : [[endedWorkloadsLabel, formatAllNames(plan.endedByRestart.map(formatEndedWorkloads))] as const]),
   ];
 }
 

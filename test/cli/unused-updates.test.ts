@@ -193,7 +193,7 @@ test("blames it instead of the kernel if the guest fails at its node's reboot", 
   assert.equal(works(), true);
 });
 
-test("announces that a node's reboot restarts a guest into the version that has broken its twin", async () => {
+test("announces that a node's reboot waits, because it would restart a guest into the version that has broken its twin", async () => {
   const edit = (config: string): string => config.replace(/( *)type:ct: \{/, '$1app100: { snapshot: true, reboot: never }\n$&');
   const { repositories, messages, until, publish, type } = await createSite({ isBad: true, edit, vmids: [100, 101] });
   publish();

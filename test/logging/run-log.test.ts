@@ -139,6 +139,13 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
       'ct 120 (wiki): deleting snapshot proxroll-a',
     ],
   ],
+  'workloads.starting': [
+    [
+      { type: 'workloads.starting', subject: 'ct 120 (wiki)', workloads: [{ kind: 'container', name: 'game' }] },
+      'info',
+      'ct 120 (wiki): starting container game again',
+    ],
+  ],
   'packages.added': [
     [
       { type: 'packages.added', node: 'pve2', changes: [{ name: 'curl', from: '8.14.1-2', to: '8.14.1-3', origin: 'Debian' }] },

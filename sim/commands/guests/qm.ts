@@ -23,7 +23,7 @@ export function simulateQm(process: SimProcess): number | Promise<number> {
   const args = parseGuestCommandArgs(process.argv);
   switch (args.verb) {
     case 'agent':
-      return pingAgent(process, args);
+      return askAgent(process, args);
     case 'set':
       return setVmOptions(process, args);
     case 'status':
@@ -63,15 +63,28 @@ export function simulateQm(process: SimProcess): number | Promise<number> {
   }
 }
 
-/** Handles `qm agent VMID ping` (recordings `qm-agent-ping-`). */
-function pingAgent(process: SimProcess, { operands: [vmid] }: GuestCommandArgs): number {
+/** Handles `qm agent VMID ping` (recordings `qm-agent-ping-`) and `network-get-interfaces`. */
+function askAgent(process: SimProcess, { operands: [vmid, command] }: GuestCommandArgs): number {
   const guest = findLocalGuestOrFail(process, 'qemu', vmid);
   if (guest === undefined) return 2;
   if (!/(^|,|=)1/.test(guest.configLines['agent'] ?? '')) return process.fail(255, 'No QEMU guest agent configured');
   if (!guest.up) return process.fail(2, `VM ${guest.vmid} is not running`);
   const isBooting = process.world.timers.now() - guest.startedAtMs < (guest.spec.inside?.answersAfterMs ?? 0);
   const answers = guest.inside !== undefined && guest.inside.power !== 'stopping' && !guest.hangs && !isBooting;
-  return answers ? 0 : process.fail(255, 'QEMU guest agent is not running');
+  if (!answers) return process.fail(255, 'QEMU guest agent is not running');
+  if (command === 'network-get-interfaces') process.out(JSON.stringify(listAgentInterfaces(guest)));
+  return 0;
+}
+
+/** A card without a lease gives itself a link-local address, as on Windows. */
+function listAgentInterfaces({ inside, macAddress }: SimGuest): readonly object[] {
+  const describe = (name: string, mac: string, addresses: readonly string[]) => ({
+    name,
+    'hardware-address': mac,
+    'ip-addresses': addresses.map((one) => ({ 'ip-address': one, 'ip-address-type': one.includes(':') ? 'ipv6' : 'ipv4' })),
+  });
+  const own = inside?.hasAddress === true ? [inside.address, ...inside.serving.alsoAt] : ['169.254.7.9'];
+  return [describe('lo', '00:00:00:00:00:00', ['127.0.0.1', '::1']), describe('eth0', macAddress, [...own, 'fe80::1'])];
 }
 
 /** Handles `qm set`, which applies the options and prints them (recording `qm-set-agent-running`). */

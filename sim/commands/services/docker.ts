@@ -1,4 +1,4 @@
-/** Simulates `docker ps`, `docker inspect` and `docker info` with the formats that proxroll uses, as Docker 26.1 answers in the lab. */
+/** Simulates `docker ps`, `docker inspect`, `docker start` and `docker info` with the formats that proxroll uses, as Docker 26.1 answers in the lab. */
 import { isSwarmTask } from '../../../src/clients/linux/containers.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -6,9 +6,19 @@ export function simulateDocker(process: SimProcess): number {
   const { containers = [], crashingContainers } = process.node;
   const [, verb, ...options] = process.argv;
   if (verb === 'inspect') return inspectContainers(process, options.slice(3));
+  if (verb === 'start') return startContainer(process, options[0] ?? '');
   if (options.includes('label=com.docker.compose.oneoff=False')) process.out(...containers.flatMap(formatComposeLabels));
   else if (verb === 'info') process.out(containers.some(isSwarmTask) ? '1' : '0');
   else process.out(...containers, ...(options.includes('status=running') ? [] : crashingContainers));
+  return 0;
+}
+
+function startContainer(process: SimProcess, name: string): number {
+  const { node, world } = process;
+  if (!node.createdContainers.includes(name)) return process.fail(1, `Error response from daemon: No such container: ${name}`);
+  if (node.containers?.includes(name) === false) node.starts.recordStart(name, world.timers.now());
+  node.containers = [...new Set([...(node.containers ?? []), name])];
+  process.out(name);
   return 0;
 }
 

@@ -232,7 +232,7 @@ function stopUnits(process: SimProcess, names: readonly string[]): number {
   return exitCode;
 }
 
-function startUnits(process: SimProcess, names: readonly string[]): number {
+export function startUnits(process: SimProcess, names: readonly string[]): number {
   let exitCode = 0;
   for (const name of names) {
     if (/^proxlb(\.service)?$/.test(name) && process.node.proxlb !== undefined) process.node.proxlb = 'active';
@@ -240,7 +240,8 @@ function startUnits(process: SimProcess, names: readonly string[]): number {
     // Whatever made a unit fail is still there, as it is at the next boot.
     else if (process.node.failedUnits.includes(toFullUnitName(name)) && process.node.isPlain)
       exitCode = process.fail(1, `Job for ${toFullUnitName(name)} failed because the control process exited with error code.`);
-    else if (process.node.enabledServices.includes(toFullUnitName(name))) startService(process, toFullUnitName(name));
+    else if ([...process.node.enabledServices, ...process.node.startedByHand].includes(toFullUnitName(name)))
+      startService(process, toFullUnitName(name));
     else if (getActiveState(process.world, process.node, name) === undefined)
       exitCode = process.fail(5, `Failed to start ${toFullUnitName(name)}: Unit ${toFullUnitName(name)} not found.`);
   }

@@ -1,10 +1,12 @@
 /** Simulates what `systemctl` prints about the state and history of services, as systemd 252 and 257 do. */
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
+import { startUnits } from './systemctl.ts';
 
 export function simulateUnitFacts(process: SimProcess, [verb, ...args]: readonly string[]): number {
   const { node } = process;
   if (node.system === 'alpine') return process.fail(127, "env: can't execute 'systemctl': No such file or directory");
+  if (verb === 'start') return startUnits(process, args.slice(1));
   if (verb === 'list-units') {
     process.out(...[...node.serviceTriggers.values()].map((unit) => `${unit} loaded active waiting ${unit}`));
     return 0;

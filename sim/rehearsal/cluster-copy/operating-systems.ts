@@ -67,6 +67,7 @@ function buildOsSpec(system: InspectedSystem, kind: MachineConfig['kind'] | unde
     services: [
       ...new Set([...listServices(system), ...(kind === 'pbs' ? ['proxmox-backup.service', 'proxmox-backup-proxy.service'] : [])]),
     ],
+    ephemeral: riskFacts.ephemeral?.known === true ? riskFacts.ephemeral.value.map(({ kind, name }) => `${kind} ${name}`) : [],
     alsoAt,
     kernels,
     held: pending.keptBack,

@@ -15,7 +15,7 @@ export function rejectWithheldVersions({ cluster, plan }: DiscoveryWithPlan): Cl
   const planned = turns.flatMap(({ machine, set }): readonly Rejection[] => {
     const pins =
       set?.pins?.filter(({ cause }) =>
-        ['rejected', 'failed-elsewhere', 'rolled-back-elsewhere', 'broken-repository', 'node-driver'].includes(cause),
+        ['rejected', 'failed-elsewhere', 'rolled-back-elsewhere', 'broken-repository', 'node-driver', 'ends-container'].includes(cause),
       ) ?? [];
     const command = set?.withheldCommand;
     return [

@@ -169,6 +169,7 @@ const osSchema = nodeSchema
     services: z.array(z.string()).optional(),
     containers: z.array(z.string()).optional(),
     'database-files': z.array(z.strictObject({ path: z.string(), age: timeSpanSchema.optional() }).transform(toSpecFields)).optional(),
+    ephemeral: z.array(z.string().regex(/^(container|service|program) ./)).optional(),
     'started-by-hand': z.array(z.string()).optional(),
     failing: z.array(z.string()).optional(),
     hanging: z.array(z.string()).optional(),

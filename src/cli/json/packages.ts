@@ -40,6 +40,7 @@ export const withholdingFields: Fields<Pick<WithheldVersion, 'cause' | 'reason' 
       'rolled-back-elsewhere',
       'broken-repository',
       'node-driver',
+      'ends-container',
       'damaged-guest',
     ),
     'Why the version is withheld.',

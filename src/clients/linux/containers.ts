@@ -33,6 +33,7 @@ export function containerFactsQuery(engine: ContainerEngine, names: readonly str
           state: getState(status, /"Health(check)?":\{"Status":"unhealthy"/.test(line)),
           restarts: Number(restarts),
           ...omitUndefined({
+            engine: engine === 'podman' ? engine : undefined,
             startedAtMs: startedAtMs > 0 ? startedAtMs : undefined,
             hasExitedCleanly: (status !== 'running' && line.includes('"ExitCode":0,"Error"')) || undefined,
           }),

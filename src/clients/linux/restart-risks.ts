@@ -25,6 +25,7 @@ import { containerUnlockedItemsQuery, unlockedDatasetsQuery, unlockedItemsQuery 
 import { zpoolStatusQuery } from './zpool.ts';
 import { diskUuidsQuery, readFstabDisks, requiredMountsQuery } from './fstab-disks.ts';
 import { activeMountsAndSharesQuery } from './share-mounts.ts';
+import { ephemeralWorkloadsQuery } from './ephemeral-workloads.ts';
 
 /** A node's discovery reads its kernels, drivers and pools anyway. */
 export const nodeRiskQueries = {
@@ -35,6 +36,7 @@ export const nodeRiskQueries = {
 
 const machineQueries = {
   ...nodeRiskQueries,
+  ephemeral: ephemeralWorkloadsQuery,
   zfs: optionalQuery(zpoolStatusQuery),
   dkmsBuilds: optionalQuery(ifInstalled(dkmsStatusQuery)),
   // A system without findmnt has no systemd, and so no emergency mode.
@@ -43,7 +45,7 @@ const machineQueries = {
 };
 
 /** A container sees the drivers and disks of its node, which its restart does not touch. */
-const containerQueries = { unlockedItems: optionalQuery(containerUnlockedItemsQuery) };
+const containerQueries = { unlockedItems: optionalQuery(containerUnlockedItemsQuery), ephemeral: ephemeralWorkloadsQuery };
 
 /** The type names only what all kinds share. Pass all results on to `completeRestartRiskFacts`. */
 export function selectRestartRiskQueries(kind: GuestKind | undefined): typeof containerQueries {
@@ -66,11 +68,12 @@ const moduleTreesQuery: Query<readonly string[]> = textQuery(
  */
 export async function completeRestartRiskFacts<Batch extends Partial<QueryResults<typeof machineQueries>>>(
   hostShell: HostShell,
-  { dkmsBuilds, requiredMounts, diskUuids, zfs, mdArrays, unlockedDatasets, unlockedItems, ...others }: Batch,
+  { dkmsBuilds, requiredMounts, diskUuids, zfs, mdArrays, unlockedDatasets, unlockedItems, ephemeral: found, ...others }: Batch,
 ): Promise<{ readonly riskFacts: RestartRiskFacts; readonly others: Omit<Batch, keyof typeof machineQueries> }> {
   const drivers = dkmsBuilds === undefined ? {} : await readDrivers(hostShell, dkmsBuilds);
   const fstab = requiredMounts && diskUuids && (await readFstabFacts(hostShell, { requiredMounts, diskUuids }));
-  return { riskFacts: { ...omitUndefined({ fstab, zfs, mdArrays, unlockedDatasets, unlockedItems }), ...drivers }, others };
+  const ephemeral = found?.known === true && found.value.length === 0 ? undefined : found;
+  return { riskFacts: { ...omitUndefined({ fstab, zfs, mdArrays, unlockedDatasets, unlockedItems, ephemeral }), ...drivers }, others };
 }
 
 /** Returns `undefined` if every disk was found. */

@@ -85,7 +85,7 @@ export function buildRecoveryTargets(
     .filter((recorded) => !failed.has(recorded.title) && !isReplaced(recorded, context) && !isGuestGoneAfterPause(recorded.guest, context))
     .map((recorded) => {
       const allowed = replaceEditedChecks(omitProbesInsideWithdrawnGuest(recorded, context), context);
-      const baseline = isAwaitingOwnVerification(allowed.title, context) ? { ...allowed, system: {} } : allowed;
+      const baseline = isAwaitingOwnVerification(allowed.title, context) ? { ...allowed, system: {}, agentAddresses: [] } : allowed;
       return { subject: baseline.title, expected: baseline.probes, probe: () => compareWithBaseline(baseline, isFinal, context) };
     });
 }

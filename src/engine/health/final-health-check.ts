@@ -16,6 +16,8 @@ import { waitForRecovery } from './recovery-gate.ts';
 import type { RecoveryProbeTarget } from '../context/runtime.ts';
 import type { WaitNotice } from '../waiting/wait.ts';
 import { warnOfEndedWorkloads } from './ended-workloads.ts';
+import { startWorkloadsInGuests } from './start-workloads.ts';
+import { warnOfChangedAddresses } from './agent-addresses.ts';
 
 /** No step is in progress during the final check, so nothing else says what the run waits for. */
 export const finalCheckNotice: WaitNotice = { subject: 'cluster', afterMs: 30_000 };
@@ -33,12 +35,14 @@ export interface FinalHealthCheckResult {
 
 export async function checkFinalHealth(context: RunContext): Promise<FinalHealthCheckResult> {
   const { ports, stages } = context.runtime;
+  await startWorkloadsInGuests(context);
   const [observed, logged] = await Promise.all([stages.nodes.readFinalGuestState(context), stages.nodes.listFinalNodeProblems(context)]);
   const observedAtMs = ports.clock.elapsed();
   const down = new Set(listDownNodesAndGuests(observed, context.state().temporaryChanges).map(({ subject }) => subject));
   const targets = listTargets(context).filter(({ subject }) => !down.has(subject));
   const unresponsive = await waitForRecovery(targets, { purpose: 'report', timeoutMs, notice: finalCheckNotice }, context);
   await warnOfEndedWorkloads(context);
+  await warnOfChangedAddresses(context);
   const after = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.readFinalGuestState(context) : observed;
   const gone = listDownNodesAndGuests(after, context.state().temporaryChanges);
   const nodes = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.listFinalNodeProblems(context) : logged;
@@ -66,6 +70,7 @@ function addCauseInNodeTurn(problem: HealthProblem, context: RunContext): Health
  * changes instead, and a machine whose own turn was interrupted has been verified by that turn.
  */
 export async function checkHealthAfterCancellation(context: RunContext): Promise<readonly HealthProblem[]> {
+  await startWorkloadsInGuests(context);
   const { temporaryChanges } = context.state();
   const stopped = listVmidsAwaitingStart(temporaryChanges);
   const baselines = listFinalBaselines(context).filter(

@@ -30,6 +30,8 @@ import { compareSystemWithBaseline, readSystemBaseline, type SystemReading } fro
 import { servesNfs, servesSmb } from '../../gates/disruption/file-servers.ts';
 import type { ServerAddress } from '../../ports/net.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { selectCardAddresses } from '../../gates/machine-health/addresses.ts';
+import { listAddressRegressions, readAgentAddresses } from './agent-addresses.ts';
 
 /** This name is stored in journals, so it must not change. */
 const agentProbe = 'guest-agent';
@@ -71,7 +73,7 @@ export async function takeGuestBaseline(
     advice: rich`on ${guest.node}: ${kind === 'qemu' ? rich`${cmd`qm agent ${vmid} ping`}, and ` : ''}${cmd`pvesm status`}; then: ${cmd`proxroll resume`}`,
   };
   const { ssh } = getMachineSshTarget(config, machineId);
-  const { agent } = guest.config.known ? guest.config.value : {};
+  const { agent, macs = [] } = guest.config.known ? guest.config.value : {};
   const isEnrolled = isGuestEnrolled(guest, config);
   const hasShell = canEnterGuest(guest, config);
   const checks = isEnrolled ? getGuestSettings(config, guest).checks.map(describeUrl) : [];
@@ -91,6 +93,10 @@ export async function takeGuestBaseline(
   const listPassing = (probes: readonly string[]) =>
     listProbesPassingAtBaseline(probes, (failing) => retryTransientErrors(retry, () => probeOnce(failing), context), context);
   const probes = [...(await listPassing(candidates)), ...(await listPassing(listDnsProbes(reading?.ports ?? [])))];
+  const reported = probes.includes(agentProbe)
+    ? await retryTransientErrors(retry, async () => readAgentAddresses(await connectToMachine(subject, context)), context)
+    : undefined;
+  const agentAddresses = selectCardAddresses(reported?.known === true ? reported.value : [], macs);
   const claimed = [...(reading?.addresses ?? []), ...(isEnrolled && ssh !== undefined ? [ssh.address] : [])];
   const identity = { name, vmid, addresses: [...excludeOtherMachinesAddresses(claimed, machineId, config), ...servers] };
   const served = await retryTransientErrors(retry, () => readServedResources(identity, context), context);
@@ -105,6 +111,7 @@ export async function takeGuestBaseline(
     title,
     probes,
     ...omitUndefined({ uid: getGuestUid(guest), address: getAddress(), system: reading?.system }),
+    ...(agentAddresses.length === 0 ? {} : { agentAddresses }),
     ...outside,
     ...(shareServers.length === 0 ? {} : { shareServers }),
     ...(servesSmb(reading?.ports ?? []) ? { servesSmb: true } : {}),
@@ -147,7 +154,7 @@ async function probeMachine(
 ): Promise<readonly (ProbeResult | Regression)[]> {
   const { probes, system = {} } = baseline;
   const hostShell = await connectToMachine(baseline, context);
-  const results: (ProbeResult | Regression)[] = [...(await pingAgent(probes, hostShell))];
+  const results = [...(await probeAgent(baseline, hostShell, context))];
   // The address is read again, because DHCP may have changed it.
   let addresses: readonly string[] = [];
   if (probes.includes(shellProbe)) {
@@ -170,6 +177,19 @@ export async function connectToMachine({ title, guest }: HealthSubject, context:
   const node = (await runQuery(getLocalShell(context), guestLocationsQuery)).find(({ vmid }) => vmid === guest.vmid)?.node;
   if (node === undefined) throw new UnreadableStateError('the guest no longer exists');
   return { shell: ports.shell, host: { ...host, through: { node: context.hosts.get(node), ...guest } } };
+}
+
+/** An agent that reports its addresses needs no ping, which would cost its node another second of CPU. */
+async function probeAgent(
+  { title, probes, agentAddresses = [] }: MachineBaseline,
+  hostShell: HostShell,
+  context: RunContext,
+): Promise<readonly (ProbeResult | Regression)[]> {
+  if (agentAddresses.length === 0 || !probes.includes(agentProbe)) return pingAgent(probes, hostShell);
+  const now = await readAgentAddresses(hostShell);
+  const answers = now.known ? [{ name: agentProbe }] : await pingAgent(probes, hostShell);
+  if (listPassingProbes(answers).length === 0) return answers;
+  return [...answers, ...listAddressRegressions(title, agentAddresses, now, context).map((regression) => ({ regression }))];
 }
 
 async function pingAgent(probes: readonly string[], { shell, host: { through } }: HostShell): Promise<readonly ProbeResult[]> {

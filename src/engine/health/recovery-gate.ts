@@ -32,6 +32,7 @@ import { rich } from '../../model/text/rich-text.ts';
 import { listGuestsDisruptedByStep } from '../../gates/disruption/disrupted-machines.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Step } from '../../model/plan/step.ts';
+import { startWorkloadsInGuests } from './start-workloads.ts';
 
 /** Concurrency is limited, because each ping of a guest agent uses about one CPU second on the node. */
 const maxConcurrentProbes = 4;
@@ -141,7 +142,7 @@ export async function listUnrecoveredGuests(
   return baselines.filter(({ title }) => problems.some(({ subject }) => subject === title)).map(({ vmid, title }) => ({ vmid, title }));
 }
 
-/** Mounts the shares that the restarted guests have missed, and returns the baselines that they have to pass. */
+/** Brings back the shares and workloads that the restarted guests have missed, and returns the baselines that they have to pass. */
 async function prepareRestartedGuests(
   turn: string,
   stoppedVmids: readonly number[],
@@ -154,6 +155,7 @@ async function prepareRestartedGuests(
     baselines.flatMap((baseline) => toShareClient(baseline, context) ?? []),
     context,
   );
+  await startWorkloadsInGuests(context, stoppedVmids);
   // corosync goes on counting the quorum device for a while after its router has stopped.
   if (baselines.some(({ qdeviceNodes }) => qdeviceNodes !== undefined))
     await waitForDuration(context.getClusterState().voteLossDelayMs ?? defaultVoteLossDelayMs, context);

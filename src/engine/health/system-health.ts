@@ -11,6 +11,7 @@ import {
 } from '../../clients/linux/os-facts.ts';
 import { failedUnitsQuery, hasBootedQuery } from '../../clients/linux/systemd/systemd.ts';
 import {
+  listFailedStarts,
   listMissingNofailShares,
   listNameResolutionRegressions,
   listSystemRegressions,
@@ -24,6 +25,7 @@ import { unwrapQueryResultOrThrow } from '../errors/transient-errors.ts';
 import { isRunning, listKnownWorkloads, parseWorkload, serializeWorkload } from '../../model/health/workload.ts';
 import { readWorkloads, workloadQueries } from './read-workloads.ts';
 import type { ServerAddress } from '../../ports/net.ts';
+import { listStartedByHand } from '../../model/health/started-by-hand.ts';
 
 const systemQueries = {
   start: bootIdAndPid1StartTimeQuery,
@@ -53,7 +55,7 @@ export async function readSystemBaseline(hostShell: HostShell): Promise<SystemRe
     hosts: repositoryHostsQuery,
   };
   const facts = await runQueries(hostShell, queries);
-  unwrapQueryResultOrThrow(facts.start);
+  const start = unwrapQueryResultOrThrow(facts.start);
   const hosts = valueOrDefault(facts.hosts, []);
   const [active, fstab] = [valueOrDefault(facts.mounts, undefined), valueOrDefault(facts.fstab, undefined)];
   const mounts = active?.paths.filter((path) => fstab?.paths.includes(path)) ?? [];
@@ -64,6 +66,7 @@ export async function readSystemBaseline(hostShell: HostShell): Promise<SystemRe
     booted: valueOrDefault(facts.booted, false) ? (true as const) : undefined,
     failedUnits: valueOrDefault(facts.failed, undefined),
     workloads: workloads.length === 0 ? undefined : workloads.map(serializeWorkload),
+    start: listStartedByHand(workloads).length === 0 ? undefined : start,
     bootShares: bootShares.length === 0 ? undefined : bootShares,
     nofailShares: nofailShares.length === 0 ? undefined : nofailShares,
     resolvedName: findResolvedName(hosts, await runQueryList(hostShell, hosts.map(resolvesNameQuery))),
@@ -107,13 +110,14 @@ export async function compareSystemWithBaseline(
     typeof systemQueries
   > &
     LookupResult;
-  unwrapQueryResultOrThrow(facts.start);
+  const hasRestarted = unwrapQueryResultOrThrow(facts.start) !== baseline.start && baseline.start !== undefined;
   const workloads = await readWorkloads(hostShell, facts, (baseline.workloads ?? []).map(parseWorkload).filter(isRunning));
   (context.perRun.lastWorkloadReadings ??= new Map()).set(hostShell.host.name, workloads);
   return {
     addresses: valueOrDefault(facts.addresses, []),
     regressions: [
-      ...listSystemRegressions(baseline, { booted: facts.booted, workloads, mounts: facts.mounts }),
+      ...listSystemRegressions(baseline, { booted: facts.booted, workloads, mounts: facts.mounts, hasRestarted }),
+      ...(isFinal && hasRestarted ? listFailedStarts(baseline, workloads) : []),
       ...(isFinal ? listMissingNofailShares(baseline, facts.mounts) : []),
       ...(await judgeNameResolution(baseline.resolvedName, facts, isFinal, context)),
     ],

@@ -209,6 +209,7 @@ function reduceEvent(
       return { addedPackages: [...state.addedPackages, added] };
     }
     case 'step.retried':
+    case 'workloads.starting':
       return {};
     case 'guest.stays': {
       const { begun, down, mayStop } = event;

@@ -1,9 +1,9 @@
-/** Finds the services and containers that a plan's restarts would end, because nothing starts them at boot. */
+/** Finds the services and containers that a plan's restarts end, and that proxroll starts again because the boot does not. */
 import { runQueries } from '../../clients/core/query.ts';
 import { getMachineSshTarget } from '../../config/machine-settings.ts';
 import { canEnterGuest } from '../../gates/machine-health/health-baseline.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { isEndedByRestart, listKnownWorkloads, type EndedWorkloads } from '../../model/health/workload.ts';
+import { listKnownWorkloads, type EndedWorkloads } from '../../model/health/workload.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
@@ -11,6 +11,9 @@ import { ShellError, type Host } from '../../ports/shell.ts';
 import { getGuestCommandTarget } from '../context/guest-host.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { readWorkloads, workloadQueries } from '../health/read-workloads.ts';
+import { ephemeralWorkloadsQuery } from '../../clients/linux/ephemeral-workloads.ts';
+import { listStartedByHand } from '../../model/health/started-by-hand.ts';
+import { updateGuestAtRisk } from '../state-files/guests-at-risk.ts';
 
 const maxNamed = 50;
 
@@ -21,8 +24,12 @@ export async function findEndedWorkloads(plan: Plan, cluster: ClusterState, runt
     if (host === undefined) return [];
     const hostShell = { shell: runtime.ports.shell, host };
     try {
-      const ended = listKnownWorkloads(await readWorkloads(hostShell, await runQueries(hostShell, workloadQueries))).filter(
-        isEndedByRestart,
+      const { ephemeral, ...facts } = await runQueries(hostShell, { ...workloadQueries, ephemeral: ephemeralWorkloadsQuery });
+      const lost = valueOrDefault(ephemeral, []);
+      // It may have been started since the guest's last inspection, and must hold back the node's turn all the same.
+      if (lost.length > 0 && restart.vmid !== undefined) await updateGuestAtRisk(runtime.ports.store, restart.vmid, { ephemeral });
+      const ended = listStartedByHand(listKnownWorkloads(await readWorkloads(hostShell, facts))).filter(
+        ({ startMode, name }) => startMode === 'manual' && lost.every((one) => one.name !== name),
       );
       return ended.length === 0
         ? []

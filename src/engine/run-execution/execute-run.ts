@@ -41,6 +41,7 @@ import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import { postponeIfHarmless } from '../cancel-and-postpone/postpone-run.ts';
 import { endAtRetryCommand, withAdvice } from '../../model/run/retry-advice.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { startWorkloadsInGuests } from '../health/start-workloads.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunExecutionResult = RunEnding & {
@@ -241,6 +242,7 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
     context.runtime.stages.nodes.planRevertStepsAtPause(context.state(), pause.code, context.stop.aborted, readTimeline(context)),
     context,
   );
+  if (!context.stop.aborted) await startWorkloadsInGuests(context);
   await endDisruptionsAtPause(context);
   // A cancellation may also have arrived meanwhile. A process that is being stopped leaves it, with the resume marker, to the next one.
   if (!(await isCancelRequested())) await removeResumeMarker(context.runtime.ports.store);

@@ -1,5 +1,5 @@
 /**
- * Remembers which guests have a driver, pool, array or lock, so that discovery need not enter the others. Each has an empty file, which
+ * Remembers which guests have a driver, pool, array, lock or ephemeral workload, so that discovery need not enter the others. Each has an empty file, which
  * the next inspection removes if the guest has none any more, and discovery if the guest is gone.
  */
 import { mayHaveRestartRisks, type RestartRiskFacts } from '../../model/restart-facts/restart-risks.ts';

@@ -1,6 +1,7 @@
 /**
  * Says what a restart would not bring back, for a node, a guest or another machine. The restart waits while any finding is blocking: for a
- * missing driver or disk, for storage that is being rebuilt, for an ISO image that is out of reach, and for the owner's consent to a lock.
+ * missing driver or disk, for storage that is being rebuilt, for an ISO image that is out of reach, for the owner's consent to a lock,
+ * for a suspect update, and for whatever could not be started again.
  */
 import type { StorageFacts } from '../../model/cluster/cluster-state.ts';
 import { describeZfsPoolProblem, type ZfsPoolFacts } from '../../model/cluster/node.ts';
@@ -15,11 +16,16 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 import { describeUnreadableFact, listMissingDrivers, type DriverInput, type RestartRisk } from './missing-drivers.ts';
 import type { UnlockSetting } from '../../config/unlock.ts';
 import { listMissingDisks } from './missing-disks.ts';
+import type { EphemeralWorkload } from '../../model/restart-facts/ephemeral-workloads.ts';
+import type { SuspectUpdate } from '../../model/packages/suspect-update.ts';
+import { describeSuspectRestart } from '../failure-limits/suspect-versions.ts';
 
 export interface RestartRiskInput extends DriverInput {
   readonly unlock: UnlockSetting;
   readonly guest?: GuestFacts | undefined;
   readonly storages?: readonly StorageFacts[];
+  /** The installed updates that have never run here, and that have failed elsewhere. */
+  readonly suspects?: readonly SuspectUpdate[] | undefined;
 }
 
 export function assessRestartRisks(input: RestartRiskInput): readonly Finding[] {
@@ -30,12 +36,15 @@ export function assessRestartRisks(input: RestartRiskInput): readonly Finding[] 
     ...listRebuilds(input),
     ...listLocks(input),
     ...listOfflineImages(input),
-  ];
+    ...listEphemeralRisks(input),
+    describeSuspectRestart(input.machine, input.suspects ?? []) ?? [],
+  ].flat();
   return risks.map((risk) => ({ check: restartRiskCheck, subject: input.machine, ...risk }));
 }
 
-/** A rollback restarts the guest too. It needs the same consent, and cannot be verified while a disk is locked. */
+/** A rollback restarts the guest too. It needs the same consent, ends the same workloads, and cannot be verified while a disk is locked. */
 export function isRollbackLockedOut(facts: RestartRiskFacts, unlock: UnlockSetting['value']): boolean {
+  if (facts.ephemeral?.known === true) return true;
   return unlock !== 'automatic' && listUnlockedItems(facts).some(({ kind }) => unlock === undefined || kind !== 'secret-store');
 }
 
@@ -112,4 +121,25 @@ function listOfflineImages({ machine, guest, storages = [] }: RestartRiskInput):
       },
     ];
   });
+}
+
+const ephemeralTexts: Readonly<Record<EphemeralWorkload['kind'], { readonly origin: string; readonly remedy: string }>> = {
+  container: { origin: 'was started with --rm', remedy: 'create the container with a restart policy instead of --rm' },
+  service: { origin: 'is a transient unit', remedy: 'give the service a unit file' },
+  program: { origin: 'was started from a login', remedy: 'run the program as a service' },
+};
+
+function listEphemeralRisks({ machine, facts: { ephemeral } }: RestartRiskInput): readonly RestartRisk[] {
+  if (ephemeral === undefined) return [];
+  if (!ephemeral.known) return [describeUnreadableFact(machine, `whether everything in ${machine} can be started again`, ephemeral.why)];
+  const remedies = new Set(ephemeral.value.map(({ kind }) => ephemeralTexts[kind].remedy));
+  return [
+    {
+      severity: 'blocker',
+      headline: `${machine} runs something that could not be started again`,
+      evidence: formatShortList(ephemeral.value.map(({ kind, name }) => `${kind} ${name} ${ephemeralTexts[kind].origin}`)),
+      advice: `${[...remedies].join(' and ')}, or stop it, or restart ${machine} yourself`,
+      key: { kind: 'started-by-hand', names: [] },
+    },
+  ];
 }

@@ -113,14 +113,21 @@ export function listHeldSuspects(
   return updates.flatMap((update) => findHeldSuspect(update, mayBeSecurityFix(update), findSuspicions(update, machine, all), nowMs) ?? []);
 }
 
-/** Lists the suspects that an earlier run has installed, and that a restart would put to use. Most restarts are for a security fix. */
+/**
+ * Lists the suspects that an earlier run has installed, and that a restart would put to use. Most restarts are for a security fix. The wait
+ * for a version that has broken a machine does not run out, because time does not make that restart any safer.
+ */
 export function listSuspectsAwaitingRestart(
   record: MachineRecord | undefined,
   all: readonly Suspicion[],
   nowMs: number,
 ): readonly SuspectUpdate[] {
   const { title = '', versionsAwaitingRestart = [] } = record ?? {};
-  return versionsAwaitingRestart.flatMap((version) => findHeldSuspect(version, true, findSuspicions(version, title, all), nowMs) ?? []);
+  return versionsAwaitingRestart.flatMap(({ name, to }) => {
+    const suspicions = findSuspicions({ name, to }, title, all);
+    const hasBroken = suspicions.some((one) => one.isRequested !== true && getWaitMs(true, one) > 0);
+    return hasBroken ? { name, to, ...toSuspectEvidence(suspicions) } : (findHeldSuspect({ name, to }, true, suspicions, nowMs) ?? []);
+  });
 }
 
 export function describeSuspectRestart(machine: string, suspects: readonly SuspectUpdate[]): Finding | undefined {
@@ -139,6 +146,7 @@ export function describeSuspectRestart(machine: string, suspects: readonly Suspe
     headline: `${machine} has the same update as ${others}, and no automatic rollback`,
     evidence: describeSuspectUpdates(suspects).join(', and '),
     advice: `${first} restart ${machine} yourself, or take its update back`,
+    key: { kind: 'suspect-update', names: [] },
   };
 }
 

@@ -1,5 +1,5 @@
 /** Tells a machine's lost addresses from those that change in ordinary life. */
-import type { InterfaceAddress } from '../../model/health/interface-address.ts';
+import type { AgentAddress, InterfaceAddress } from '../../model/health/interface-address.ts';
 
 /** Container engines and hypervisors make and remove these interfaces as they need them. */
 const internalLinkPattern =
@@ -38,4 +38,39 @@ export function listLostAddresses(
     const mayHaveMoved = hasFailover && before.some((one, index) => index < before.indexOf(lost) && isIn(alike, one));
     return isRenewed || mayHaveMoved ? [] : { ...lost, isEssential: false };
   });
+}
+
+/** A bridge or a bond can have a MAC address of its own. */
+const aggregatePattern = /^(br|bond|bridge|lagg|vmbr)\d+$/;
+
+function isRoutable({ address }: AgentAddress): boolean {
+  return !/^(169\.254\.|127\.|0\.0\.0\.0$|fe[89ab].:|::1?$)/.test(address);
+}
+
+/** Keeps the addresses of the VM's own network cards. The names of other systems do not show what is a tunnel or a container's bridge. */
+export function selectCardAddresses(all: readonly AgentAddress[], macs: readonly string[]): readonly AgentAddress[] {
+  return all.filter((one) => isRoutable(one) && (macs.includes(one.mac) || aggregatePattern.test(one.link)));
+}
+
+export interface AgentAddressChanges {
+  readonly lost: readonly string[];
+  /** An agent does not tell a new DHCP lease from a lost static address, so these are no evidence. */
+  readonly replaced: readonly string[];
+}
+
+/** Cards are matched by their MAC address, because Windows renames one that it takes for new hardware. */
+export function compareAgentAddresses(before: readonly AgentAddress[], now: readonly AgentAddress[]): AgentAddressChanges {
+  const byCard = ({ mac, address }: AgentAddress): InterfaceAddress => ({ link: mac, address, isDynamic: true });
+  const macs = before.map(({ mac }) => mac);
+  const current = selectCardAddresses(now, macs);
+  const missing = before.filter(({ address }) => current.every((one) => one.address !== address));
+  const lost = listLostAddresses(before.map(byCard), current.map(byCard), []).filter(({ isEssential }) => isEssential);
+  const isIpv4 = ({ address }: AgentAddress): boolean => !address.includes(':');
+  return {
+    lost: lost.map(({ address }) => `it has lost its address ${address}`),
+    replaced: missing.filter(isIpv4).flatMap(({ mac, address }) => {
+      const added = current.find((one) => one.mac === mac && isIpv4(one) && before.every((old) => old.address !== one.address));
+      return added === undefined ? [] : `${added.address} instead of ${address}`;
+    }),
+  };
 }

@@ -7,9 +7,10 @@ import type { QueryResult } from '../../model/query-result.ts';
 import type { MachineBaseline, NodeResourceUse, ServedResources, StorageState, SystemBaseline } from '../../model/health/health.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { parseWorkload, type WorkloadReading } from '../../model/health/workload.ts';
+import { findWorkload, formatWorkload, listKnownWorkloads, parseWorkload, type WorkloadReading } from '../../model/health/workload.ts';
 import { steadyAfterMs } from './crash-loops.ts';
 import { judgeWorkloads, listCrashingSince, listFailures } from './services-and-containers.ts';
+import { hasStayedDown, listStartedByHand } from '../../model/health/started-by-hand.ts';
 
 /** Returns whether proxroll may run commands inside this guest, which only the administrator's choice to have it patched allows. */
 export function isGuestEnrolled(guest: PatchCandidate, config: Pick<Config, 'guests' | 'machines'>): boolean {
@@ -27,6 +28,7 @@ export interface SystemObservation {
   readonly booted: QueryResult<boolean>;
   readonly workloads: WorkloadReading;
   readonly mounts: QueryResult<readonly string[]>;
+  readonly hasRestarted?: boolean;
 }
 
 export function listSystemRegressions(
@@ -38,7 +40,8 @@ export function listSystemRegressions(
   const listFailed = (): readonly string[] => {
     // `failedUnits` says which system units had failed before, because it covers every baseline of the run.
     const before = workloads.map(parseWorkload).filter(({ name, state }) => state !== 'failed' || !name.endsWith('.service'));
-    const judged = judgeWorkloads(before, now.workloads, () => false).filter(({ subject }) => !failedUnits?.includes(subject.name));
+    const excused = [...(failedUnits ?? []), ...(now.hasRestarted === true ? listStartedByHand(before).map(({ name }) => name) : [])];
+    const judged = judgeWorkloads(before, now.workloads, () => false).filter(({ subject }) => !excused.includes(subject.name));
     return [...listFailures(judged), ...listCrashingSince(judged, steadyAfterMs)];
   };
   const listUnmounted = (paths: readonly string[]) =>
@@ -49,6 +52,13 @@ export function listSystemRegressions(
     ...(failedUnits === undefined ? [] : judge('failed units', now.workloads.service, listFailed)),
     ...(mounts.length === 0 ? [] : judge('mounts', now.mounts, listUnmounted)),
   ];
+}
+
+/** What was started by hand may need more that was done by hand, so its loss holds up no node. It is reported at the end of the run. */
+export function listFailedStarts({ workloads = [] }: SystemBaseline, now: WorkloadReading): readonly string[] {
+  return listStartedByHand(workloads.map(parseWorkload))
+    .filter((before) => hasStayedDown(before, findWorkload(listKnownWorkloads(now), before)))
+    .map((before) => `${formatWorkload(before)} is not running, and does not start at boot`);
 }
 
 /** A guest is meant to boot without such a share, so its loss holds up no node. It is reported if it lasts until the end of the run. */

@@ -30,19 +30,19 @@ export async function hasStartedSinceTurn(step: MachineStep, context: RunContext
 
 /** What is merely stopped or removed is only a doubt, because the administrator may have done that since the turn. */
 export async function judgeFirstStart(step: MachineStep, context: RunContext): Promise<LateFinding> {
-  const first = await inspectPatchedMachine(step, 'now', context);
+  const first = await inspectPatchedMachine(step, 'now', context, 'first-start');
   if (first.regressions.length === 0) return { ...first, verdict: 'doubtful' };
   const damage = await watchForDamage(step, omitRemovedItems(getRecordedLists(step, context), first.removedByRun ?? []), context);
   if (damage.length > 0) return { regressions: damage, verdict: 'broken' };
   // The machine may have been starting at the first inspection.
-  return { ...(await inspectPatchedMachine(step, 'now', context)), verdict: 'doubtful' };
+  return { ...(await inspectPatchedMachine(step, 'now', context, 'first-start')), verdict: 'doubtful' };
 }
 
 /** Returns the evidence that the machine is broken, once the verdict is final. */
 function watchForDamage(step: MachineStep, baseline: MachineHealthBaseline, context: RunContext): Promise<readonly string[]> {
   let verdict: HealthVerdict | undefined;
   const poll = async (atMs: number): Promise<PollResult<readonly string[]>> => {
-    const { comparison } = await readHealth(step, baseline, 'refresh', context, getExtraChecks(step));
+    const { comparison } = await readHealth(step, baseline, 'first-start', context, getExtraChecks(step));
     verdict = advanceVerdict(verdict, { atMs, comparison, startup: await observeStartup(getHostShell(context, step.node)) }, limitMs);
     if (!['healthy', 'doubtful', 'broken'].includes(verdict.result)) return { waitingFor: 'its services to settle', onTimeout: () => [] };
     const isOnlyStopped = deservesWholeDeadline(comparison.losses) && listCrashing(verdict.crashes, atMs).length === 0;

@@ -18,7 +18,7 @@ import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { storageServerHealthChecks } from '../../stages/machines/server-checks.ts';
 import { compareHealth, type HealthComparison } from '../../stages/os-patching/health/compare-health.ts';
 import { observeMachine } from '../../stages/os-patching/health/observe-machine.ts';
-import { noExtraChecks, readHealth, type StageSpecificHealthChecks } from '../../stages/os-patching/health/read-baseline.ts';
+import { noExtraChecks, readHealth, type Moment, type StageSpecificHealthChecks } from '../../stages/os-patching/health/read-baseline.ts';
 import { getRecordedLists, type MachineHealthBaseline } from '../../stages/os-patching/health/recorded-baseline.ts';
 import { readWorseReplies } from '../../stages/os-patching/health/server-replies.ts';
 import { stableForMs } from '../../stages/os-patching/verdict/startup-grace-period.ts';
@@ -83,6 +83,7 @@ export async function inspectPatchedMachine(
   step: MachineStep,
   removedByRun: readonly string[] | 'now',
   context: RunContext,
+  moment: Moment = 'refresh',
 ): Promise<DamageInspection> {
   const before = getRecordedLists(step, context);
   const unconfigured = listUnconfiguredItems(before, await readConfiguredItems(step, before, context));
@@ -95,15 +96,20 @@ export async function inspectPatchedMachine(
   const isInstalled = valueOrDefault(await tryQuery(getHostShell(context, step.node), dpkgAuditQuery), '') === '';
   return {
     removedByRun: byRun,
-    regressions: [...(await watchForProblems(step, expected, context)), ...(isInstalled ? [] : [halfInstalled])],
+    regressions: [...(await watchForProblems(step, expected, moment, context)), ...(isInstalled ? [] : [halfInstalled])],
   };
 }
 
 /** Nothing is starting at a refresh, so the first problem ends the watch. Only the all-clear takes as long as after an update. */
-function watchForProblems(step: MachineStep, baseline: MachineHealthBaseline, context: RunContext): Promise<readonly string[]> {
+function watchForProblems(
+  step: MachineStep,
+  baseline: MachineHealthBaseline,
+  moment: Moment,
+  context: RunContext,
+): Promise<readonly string[]> {
   let verdict: HealthVerdict | undefined;
   const poll = async (atMs: number): Promise<PollResult<readonly string[]>> => {
-    const { observation, comparison } = await readHealth(step, baseline, 'refresh', context, getExtraChecks(step));
+    const { observation, comparison } = await readHealth(step, baseline, moment, context, getExtraChecks(step));
     verdict = advanceVerdict(verdict, { atMs, comparison, startup: { isBooting: false, jobs: [] } }, Infinity);
     const crashing = [...listCrashingSinceTurn(comparison, step, context), ...listCrashing(verdict.crashes, atMs, 1).map(describeCrashing)];
     const problems = [...verdict.evidence, ...crashing];

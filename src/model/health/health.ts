@@ -2,6 +2,7 @@
 import type { GuestIdentity, GuestKind } from '../guests/guest.ts';
 import { formatCause, toRemark, type Cause } from '../run/cause.ts';
 import { rich, type RichText } from '../text/rich-text.ts';
+import type { AgentAddress } from './interface-address.ts';
 
 /** The probe that runs commands inside a machine. This name is stored in journals, so it must not change. */
 export const shellProbe = 'its shell';
@@ -14,6 +15,8 @@ export interface HealthBaseline extends ServedResources {
   readonly probes: readonly string[];
   /** The machine's address at which its configured checks succeeded. */
   readonly address?: string;
+  /** The addresses that a VM's agent has reported for its network cards. */
+  readonly agentAddresses?: readonly AgentAddress[];
   /** This is missing for a guest that proxroll may not or could not enter. */
   readonly system?: SystemBaseline;
   /** The devices of its node that a container binds. */
@@ -37,6 +40,8 @@ export interface SystemBaseline {
   readonly failedUnits?: readonly string[];
   /** Its services and containers, as `serializeWorkload` writes them. */
   readonly workloads?: readonly string[];
+  /** Identifies its boot. It is recorded only if something in it was started by hand. */
+  readonly start?: string;
   /** The mount points of the file systems that `/etc/fstab` mounts at boot. */
   readonly mounts?: readonly string[];
   /** The network shares that `/etc/fstab` mounts at boot, and that were mounted. */

@@ -6,6 +6,13 @@ export interface InterfaceAddress {
   readonly isDynamic: boolean;
 }
 
+/** An address as a VM's guest agent reports it, which does not say how the VM has got it. */
+export interface AgentAddress {
+  readonly link: string;
+  readonly mac: string;
+  readonly address: string;
+}
+
 /** A journal stores a baseline as lists of strings. */
 export function serializeInterfaceAddress({ link, address, isDynamic }: InterfaceAddress): string {
   return `${link} ${address}${isDynamic ? ' dynamic' : ''}`;

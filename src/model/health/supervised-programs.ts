@@ -21,6 +21,10 @@ export function isSupervisedProgram(name: string): boolean {
   return name.endsWith(nameSuffix);
 }
 
+export function getSupervisedProgramName(name: string): string {
+  return name.slice(0, -nameSuffix.length);
+}
+
 /** Many workers exit regularly on purpose. A young process that has not started together with supervisord therefore counts as a job. */
 export function toSupervisedWorkload(program: SupervisedProgram, isAutostarted: boolean, supervisor: Workload, nowMs: number): Workload {
   const { name, status, process } = program;

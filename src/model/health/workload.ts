@@ -9,6 +9,8 @@ const workloadSchema = z.object({
   aliases: z.array(z.string()).readonly().optional(),
   /** A hash of the unit's description or of the container's image, which helps to recognise it under another name. */
   fingerprint: z.string().optional(),
+  /** It is missing for Docker's containers. */
+  engine: z.literal('podman').optional(),
   /** `manual` means that nothing starts it again after a restart of the machine. A `transient` unit has no unit file either. */
   startMode: z.enum(['boot', 'on-demand', 'manual', 'transient']),
   /** What starts it when it is needed, whether or not it also starts at boot. `socket` includes path units. */
@@ -66,21 +68,16 @@ export function listKnownWorkloads({ service, container }: WorkloadReading): rea
   return [...valueOrDefault(service, []), ...valueOrDefault(container, [])];
 }
 
-/** What a restart of a machine would end for good. */
+/** What a restart of a machine ends, and proxroll starts again. */
 export interface EndedWorkloads {
   readonly machine: string;
   readonly workloads: readonly WorkloadId[];
 }
 
-/** A script or another service may start what is not set to start by itself. */
-export const endedWorkloadsLabel = 'may not come back after a restart';
+export const endedWorkloadsLabel = 'started again after a restart';
 
 export function formatEndedWorkloads({ machine, workloads }: EndedWorkloads): string {
   return `${machine}: ${workloads.map(formatWorkload).join(', ')}`;
-}
-
-export function isEndedByRestart(workload: Workload): boolean {
-  return isRunning(workload) && (workload.startMode === 'manual' || workload.startMode === 'transient');
 }
 
 export function formatUserServiceName(unit: string, uid: number | undefined): string {

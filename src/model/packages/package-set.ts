@@ -26,6 +26,7 @@ export type WithholdingCause =
   | 'rolled-back-elsewhere'
   | 'damaged-guest'
   | 'node-driver'
+  | 'ends-container'
   | 'broken-repository';
 
 /** Returns true if the version waits because another machine has broken on it, or a person has taken it back from one. */

@@ -59,6 +59,10 @@ export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText
     describeRemedy: () =>
       'install that version of the NVIDIA driver on its node and reboot the node, and the next run updates the libraries',
   },
+  'ends-container': {
+    label: 'would remove a container that was started with --rm',
+    describeRemedy: () => 'create that container with a restart policy instead of --rm, or stop it, and the next run updates Docker',
+  },
   'broken-repository': {
     label: 'from a broken repository',
     describeRemedy: () =>

@@ -7,6 +7,7 @@ import { isBlockingFinding, type Finding } from '../run/finding.ts';
 import { formatShortList } from '../text/format.ts';
 import { joinText, listDistinctTexts, type RichText } from '../text/rich-text.ts';
 import type { GuestFacts } from '../guests/guest.ts';
+import type { EphemeralWorkload } from './ephemeral-workloads.ts';
 
 export const restartRiskCheck = 'restart-risk';
 
@@ -24,15 +25,18 @@ export interface RestartRiskFacts {
   readonly mdArrays?: QueryResult<readonly MdArray[]>;
   readonly unlockedDatasets?: QueryResult<readonly UnlockedItem[]>;
   readonly unlockedItems?: QueryResult<readonly UnlockedItem[]>;
+  /** This is missing if there are none. */
+  readonly ephemeral?: QueryResult<readonly EphemeralWorkload[]>;
 }
 
 export function listUnlockedItems({ unlockedDatasets, unlockedItems }: RestartRiskFacts): readonly UnlockedItem[] {
   return [unlockedDatasets, unlockedItems].flatMap((items) => (items?.known === true ? items.value : []));
 }
 
-/** Most machines have no driver, pool, array, lock or missing disk, and need not be asked again after their upgrade. */
-export function mayHaveRestartRisks({ dkms, fstab, zfs, mdArrays, unlockedDatasets, unlockedItems }: RestartRiskFacts): boolean {
-  if ((dkms ?? fstab) !== undefined || (zfs !== undefined && (!zfs.known || zfs.value.kind !== 'absent'))) return true;
+/** Most machines have no driver, pool, array, lock, missing disk or ephemeral workload, and need not be asked again after their upgrade. */
+export function mayHaveRestartRisks(facts: RestartRiskFacts): boolean {
+  const { dkms, fstab, ephemeral, zfs, mdArrays, unlockedDatasets, unlockedItems } = facts;
+  if ((dkms ?? fstab ?? ephemeral) !== undefined || (zfs !== undefined && (!zfs.known || zfs.value.kind !== 'absent'))) return true;
   return [mdArrays, unlockedDatasets, unlockedItems].some((list) => list !== undefined && (!list.known || list.value.length > 0));
 }
 

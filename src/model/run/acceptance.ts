@@ -24,6 +24,8 @@ export type AcceptableFindingKind =
   | 'backup'
   | 'package-versions'
   | 'ha-option'
+  | 'suspect-update'
+  | 'started-by-hand'
   // Only `proxroll check --release` reports the following kinds.
   | 'pve8to9'
   | 'repository'

@@ -28,6 +28,7 @@ import { listCauses, type Cause, type TurnNotes } from './cause.ts';
 import type { RichText } from '../text/rich-text.ts';
 import type { GuestRollback } from './guest-rollback.ts';
 import type { UpdateCommandResult } from './update-command-result.ts';
+import type { WorkloadId } from '../health/workload.ts';
 
 export type RunEvent =
   | {
@@ -157,6 +158,8 @@ export type RunEvent =
       readonly condition: PreRebootSummary;
       readonly stopping: readonly { readonly vmid: number; readonly title: string }[];
     }
+  /** The run is about to start what ran in a machine before its restart, and does not start at boot. */
+  | { readonly type: 'workloads.starting'; readonly subject: string; readonly workloads: readonly WorkloadId[] }
   /** The run has looked up one of a guest's snapshots or backups, or is about to delete it. */
   | { readonly type: 'copy.checked'; readonly subject: string; readonly copy: CopyCheck }
   /** The run gives up on an unfinished step, and has found out how far the step got. */

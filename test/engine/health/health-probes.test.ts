@@ -50,6 +50,7 @@ function compare(harness: EngineHarness, baseline: HealthBaseline, isFinal = fal
   return harness.drive(compareWithBaseline(toBaseline(baseline), isFinal, harness.context));
 }
 
+const agentAddresses = [{ link: 'eth0', mac: 'bc:24:11:00:00:78', address }];
 const listCommandsInside = ({ commands }: EngineHarness) => commands.filter((command) => command.startsWith(title));
 
 function breakAddressQuery({ faults }: EngineHarness): void {
@@ -64,6 +65,7 @@ test('records the agent, the checks, the system and the storages of an enrolled 
     ...identity,
     probes,
     address,
+    agentAddresses,
     system: { ...system, workloads: webServerWorkloads },
     storages: storages.slice(0, 2),
   });
@@ -74,9 +76,9 @@ for (const [why, keys] of [
   ['is not listed', {}],
   ['has taken over the VMID of a listed guest', { guests: { patch: { 120: { name: 'wiki', checks: ['tcp://:80'] } } } }],
 ] as const)
-  test(`only pings the agent of a guest that ${why}`, async () => {
+  test(`only asks the agent of a guest that ${why}`, async () => {
     const harness = await createHarness(shop, keys);
-    assert.deepEqual(await take(harness), { ...identity, probes: ['guest-agent'] });
+    assert.deepEqual(await take(harness), { ...identity, probes: ['guest-agent'], agentAddresses });
     assert.deepEqual(await compare(harness, { probes: ['guest-agent'] }), [{ name: 'guest-agent' }]);
     assert.deepEqual(listCommandsInside(harness), []);
   });
@@ -88,7 +90,7 @@ test('records nothing, and loses no time, for a VM that cannot be entered', asyn
 
 test('does not enter a Windows guest', async () => {
   const harness = await createHarness({ ...shop, config: { agent: '1', ostype: 'win11' } }, { guests: { patch: { 120: 'shop' } } });
-  assert.deepEqual(await take(harness), { ...identity, probes: ['guest-agent'] });
+  assert.deepEqual(await take(harness), { ...identity, probes: ['guest-agent'], agentAddresses });
 });
 
 test('records the storages of a guest that is not enrolled, if its name identifies it', async () => {

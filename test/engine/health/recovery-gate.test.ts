@@ -34,6 +34,8 @@ const guests = {
 };
 const shop: GuestHealthBaseline = { vmid: 120, kind: 'qemu', title: 'vm 120 (shop)', probes: ['guest-agent'] };
 const cache: GuestHealthBaseline = { ...shop, vmid: 121, title: 'vm 121 (cache)' };
+const shopCard = { agentAddresses: [{ link: 'eth0', mac: 'bc:24:11:00:00:78', address }] };
+const cacheCard = { agentAddresses: [{ link: 'eth0', mac: 'bc:24:11:00:00:79', address: '10.98.0.121' }] };
 const system = { booted: true, failedUnits: [], resolvedName: 'deb.debian.org', mounts: ['/'] } as const;
 const checkingShop = { guests: { patch: { 120: { name: 'shop', checks: ['tcp://:80'] } } } };
 
@@ -69,8 +71,14 @@ test('records a baseline for each guest that can be probed, with one ping each',
   assert.deepEqual(summarizeWorkloads(harness.events), [
     probed(
       'pve2',
-      { ...shop, probes: ['guest-agent', 'its shell', 'tcp://:80'], address, system: { ...system, workloads: webServerWorkloads } },
-      cache,
+      {
+        ...shop,
+        ...shopCard,
+        probes: ['guest-agent', 'its shell', 'tcp://:80'],
+        address,
+        system: { ...system, workloads: webServerWorkloads },
+      },
+      { ...cache, ...cacheCard },
     ),
   ]);
   assert.equal(countPings(harness), 2);
@@ -83,7 +91,7 @@ test("keeps a guest's baseline after a resume, but takes a new one for another n
   harness.events.length = 0;
   await harness.drive(recordBaselines(harness, 120));
   await harness.drive(recordBaselines(harness, 120, 121));
-  assert.deepEqual(harness.events, [probed('pve2', cache)]);
+  assert.deepEqual(harness.events, [probed('pve2', { ...cache, ...cacheCard })]);
 });
 
 for (const [misses, probes] of [
@@ -95,7 +103,7 @@ for (const [misses, probes] of [
     missPings(harness, misses);
     await harness.drive(recordBaselines(harness, 120));
     assert.deepEqual(summarizeWorkloads(harness.events), [
-      probed('pve2', { ...shop, probes, address, system: { ...system, workloads: webServerWorkloads } }),
+      probed('pve2', { ...shop, ...(misses === 2 ? shopCard : {}), probes, address, system: { ...system, workloads: webServerWorkloads } }),
     ]);
     assert.equal(countPings(harness), 3);
   });
@@ -340,6 +348,7 @@ test('of the VMs that migrate live, only those with checks get a baseline, and o
       probes: ['guest-agent', 'its shell', 'tcp://:80'],
       address,
       system: { ...system, workloads: webServerWorkloads },
+      ...shopCard,
       isMigratedLive: true,
     }),
   ]);

@@ -1,4 +1,4 @@
-intent: A container without a restart policy ends with its guest, which must be told and never be a reason to go back to the snapshot
+intent: A container without a restart policy ends with its guest, and must be started again
 world: three-nodes
 due: []
 guests:

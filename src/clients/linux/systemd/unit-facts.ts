@@ -1,7 +1,7 @@
 /** Asks systemd about its loaded units, which unlike the list of unit files include the instances of templates. Source: `man systemctl`. */
 import { computeWorkloadFingerprint } from '../../../model/health/fingerprint.ts';
 import type { UnitFacts } from '../../../model/health/systemd-units.ts';
-import type { ShellCommand } from '../../../ports/shell.ts';
+import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { assertNotCliOption, commandTimeoutsMs, readOnlyCommand } from '../../core/command.ts';
 import {
   createUnparsableOutputError,
@@ -28,12 +28,16 @@ const unitNamePattern = /^[\w:.\\@-]{1,256}$/;
 const maxUnits = 5000;
 
 /** A user's manager answers only that user. Unlike `runuser` and `--machine`, `setpriv` opens no login session. */
-function buildSystemctlCommand(uid: number | undefined, ...args: readonly string[]): ShellCommand {
+export function buildSystemctlArgv(uid: number | undefined, ...args: readonly string[]): Argv {
   const program =
     uid === undefined
       ? ['systemctl']
       : [`XDG_RUNTIME_DIR=/run/user/${uid}`, 'setpriv', `--reuid=${uid}`, '--regid=65534', '--clear-groups', 'systemctl', '--user'];
-  return readOnlyCommand(commandTimeoutsMs.systemd, 'env', 'TZ=UTC0', ...program, ...args);
+  return ['env', 'TZ=UTC0', ...program, ...args];
+}
+
+function buildSystemctlCommand(uid: number | undefined, ...args: readonly string[]): ShellCommand {
+  return readOnlyCommand(commandTimeoutsMs.systemd, ...buildSystemctlArgv(uid, ...args));
 }
 
 /**

@@ -9,11 +9,12 @@ import {
   judgeWorkloads,
   type JudgedWorkload,
 } from '../../../gates/machine-health/services-and-containers.ts';
-import { formatWorkload, isRunning } from '../../../model/health/workload.ts';
+import { formatWorkload, isRunning, type Workload } from '../../../model/health/workload.ts';
 import { parseInterfaceAddress } from '../../../model/health/interface-address.ts';
 import { compareTcpPorts, compareUdpPorts, isOpenIn, type ComparedPort, type ComparedWorkload } from './compare-ports.ts';
 import type { MachineObservation } from './observe-machine.ts';
 import { buildAutostartKey, listBaselineWorkloads, type MachineHealthBaseline } from './recorded-baseline.ts';
+import { hasStayedDown, listStartedByHand } from '../../../model/health/started-by-hand.ts';
 
 export interface HealthComparison {
   /** The evidence against the update, as `blame.ts` defines it. */
@@ -45,6 +46,7 @@ export function compareHealth(
   now: MachineObservation,
   extra: MissingItemMessages = {},
   isEngineUpdated = false,
+  isRestartedByOwner = false,
 ): HealthComparison {
   const { lists } = now;
   const baseline = listBaselineWorkloads(before);
@@ -53,6 +55,7 @@ export function compareHealth(
     judgeWorkloads(baseline, now.workloads, (port) => isOpenIn(lists, 'ports', port)),
     hasBooted,
     isEngineUpdated,
+    isRestartedByOwner ? [] : listStartedByHand(baseline),
   );
   const portFacts = { before, now: lists, workloads, hasBooted };
   const tcpPorts = compareTcpPorts(portFacts);
@@ -104,9 +107,22 @@ function weigh(loss: Difference['loss']): Weight {
   return typeof loss === 'string' ? loss : weighLoss(loss);
 }
 
-function addLosses(all: readonly JudgedWorkload[], hasBooted: boolean, isEngineUpdated: boolean): readonly ComparedWorkload[] {
+/** @param startedAgain - What proxroll starts after a restart. It may need more that was done by hand, so its loss is no evidence. */
+function addLosses(
+  all: readonly JudgedWorkload[],
+  hasBooted: boolean,
+  isEngineUpdated: boolean,
+  startedAgain: readonly Workload[],
+): readonly ComparedWorkload[] {
   return all.map((judged) => {
     const history = getWorkloadHistory(judged, all, hasBooted || (isEngineUpdated && judged.subject.kind === 'container'));
+    const { before, now, finding } = judged;
+    if (before !== undefined && startedAgain.includes(before) && (hasBooted || (history.wasRestarted && before.kind === 'container'))) {
+      const unproven = { ...judged, history: { ...history, wasSteady: false } };
+      if (hasStayedDown(before, now) || (finding !== undefined && finding.weight !== 'harmless'))
+        return { ...unproven, finding: { symptom: 'down', ...finding, weight: 'doubtful' }, loss: { kind: 'unexplained' } };
+      return { ...unproven, finding: now === undefined ? finding : undefined, loss: undefined };
+    }
     if (judged.finding?.weight === 'broken') return { ...judged, history, loss: toWorkloadLoss(judged, history) };
     return { ...judged, history, loss: judged.finding?.weight === 'doubtful' ? { kind: 'unexplained' } : undefined };
   });

@@ -1,8 +1,12 @@
-import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
+import { stripArchitecture, type PackageChange, type PackageSet } from '../../../model/packages/package-set.ts';
 
 const enginePackagePattern = /^(containerd(\.io)?|docker(-ce|-engine|\.io)|moby-engine)$/;
 
+export function isContainerEngineUpdate({ name }: PackageChange): boolean {
+  return enginePackagePattern.test(stripArchitecture(name));
+}
+
 /** Lists the packages that replace the engine on which Docker's containers run. */
 export function listContainerEngineUpdates({ changes }: PackageSet): readonly string[] {
-  return changes.map(({ name }) => stripArchitecture(name)).filter((name) => enginePackagePattern.test(name));
+  return changes.filter(isContainerEngineUpdate).map(({ name }) => stripArchitecture(name));
 }

@@ -69,7 +69,10 @@ function retryUnreadableBaseline({ node }: MachineStep, context: RunContext): Pr
   return waitUntil({ purpose: 'precondition', timeoutMs: baselineTimeoutMs, pollMs: 2000, maxPollMs: 10_000, poll }, context);
 }
 
-interface HealthReading {
+/** At `first-start`, somebody else has restarted the machine, so nothing that was started by hand is expected back. */
+export type Moment = 'turn' | 'refresh' | 'first-start';
+
+export interface HealthReading {
   readonly observation: MachineObservation;
   readonly comparison: HealthComparison;
 }
@@ -81,7 +84,7 @@ interface HealthReading {
 export async function readHealth(
   step: MachineStep,
   stored: MachineHealthBaseline,
-  moment: 'turn' | 'refresh',
+  moment: Moment,
   context: RunContext,
   extra: StageSpecificHealthChecks,
 ): Promise<HealthReading> {
@@ -95,7 +98,8 @@ export async function readHealth(
   };
   const [observation, lost] = await Promise.all([observe(), findServedResourceRegressions(parseServedResources(before), context)]);
   const set = findMachinePlan(step.node, context.state())?.set;
-  const own = compareHealth(before, observation, extra.missing, set !== undefined && listContainerEngineUpdates(set).length > 0);
+  const isEngineUpdated = set !== undefined && listContainerEngineUpdates(set).length > 0;
+  const own = compareHealth(before, observation, extra.missing, isEngineUpdated, moment === 'first-start');
   const edited = moment === 'turn' ? listEditedChecks(step, context) : [];
   const listLost = (isServerFault: boolean): readonly string[] =>
     lost.flatMap((entry) => (entry.isServerFault === isServerFault ? entry.text : []));
@@ -105,7 +109,7 @@ export async function readHealth(
     ...listLost(false),
     ...(own.losses.some(({ kind }) => kind === 'address')
       ? []
-      : await judgeNameResolution(before['resolves']?.[0], observation, moment === 'refresh', context)),
+      : await judgeNameResolution(before['resolves']?.[0], observation, moment !== 'turn', context)),
   ];
   return { observation, comparison: { ...own, regressions: [...own.regressions, ...listLost(true)], beyondRollback } };
 }

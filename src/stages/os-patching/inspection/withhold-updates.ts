@@ -68,6 +68,9 @@ import {
 import { isNvidiaDriverUpdate, listGpuLibraryPins } from '../../../gates/boot-safety/gpu-libraries.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { nvidiaVersionQuery } from '../../../clients/linux/kernel/dkms.ts';
+import { ephemeralWorkloadsQuery } from '../../../clients/linux/ephemeral-workloads.ts';
+import { formatShortList } from '../../../model/text/format.ts';
+import { isContainerEngineUpdate } from '../health/engine-updates.ts';
 
 /** What earlier runs and refreshes have learned. It is read once for all machines. */
 export interface PatchHistory {
@@ -142,6 +145,7 @@ export async function withholdUpdates(
     ...listSuspectPins(updates, input),
     ...unusable.value,
     ...(await readGpuLibraryPins(updates, input)),
+    ...(await readContainerEnginePins(updates, input)),
   ];
   for (const { withheld, fixes } of listRetryChoices(automatic, updates, ports.clock.now())) {
     const pins = [...listWithheldVersions({ machine: scope, rejections: [...manual, ...withheld] }), ...others];
@@ -160,6 +164,19 @@ async function readGpuLibraryPins(
 ): Promise<readonly WithheldVersion[]> {
   if (machine.guest?.kind !== 'lxc' || !updates.some(isNvidiaDriverUpdate)) return [];
   return listGpuLibraryPins(updates, await tryQuery({ shell, host: host.through?.node ?? host }, nvidiaVersionQuery));
+}
+
+/** An update of the engine stops its containers, as a restart of the machine does. */
+async function readContainerEnginePins(
+  updates: readonly PackageChange[],
+  { hostShell }: WithholdingInput,
+): Promise<readonly WithheldVersion[]> {
+  const engines = updates.filter(isContainerEngineUpdate);
+  if (engines.length === 0) return [];
+  const found = valueOrDefault(await tryQuery(hostShell, ephemeralWorkloadsQuery), []);
+  const reason = formatShortList(found.flatMap(({ kind, name }) => (kind === 'container' ? name : [])));
+  if (found.every(({ kind }) => kind !== 'container')) return [];
+  return engines.map(({ name, to }) => ({ package: stripArchitecture(name), version: to, cause: 'ends-container', reason }));
 }
 
 /** A command that the approved plan left out stays out, because the approval would not cover the run otherwise. */

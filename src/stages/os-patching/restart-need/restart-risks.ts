@@ -4,7 +4,7 @@ import type { RunConfig } from '../../../config/run-config.ts';
 import { getMachineUnlockSetting } from '../../../config/unlock.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { isRollbackLockedOut, assessRestartRisks } from '../../../gates/boot-safety/restart-risks.ts';
-import { describeSuspectRestart, listSuspectsAwaitingRestart, type Suspicion } from '../../../gates/failure-limits/suspect-versions.ts';
+import { listSuspectsAwaitingRestart, type Suspicion } from '../../../gates/failure-limits/suspect-versions.ts';
 import { findMachineRecord, type MachineRecord } from '../../../model/records/machine-record.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -17,6 +17,7 @@ import type { Finding } from '../../../model/run/finding.ts';
 import { refreshMachineConnectionTarget } from '../machine/define-step.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
+import type { SuspectUpdate } from '../../../model/packages/suspect-update.ts';
 
 interface SuspectHistory {
   readonly records: readonly MachineRecord[];
@@ -34,8 +35,9 @@ export function assessMachineRestart(
   { riskFacts: facts = {}, pending = emptyPackageSet }: InspectedFacts,
   { storages }: Pick<ClusterState, 'storages'>,
   config: RunConfig,
+  suspects: readonly SuspectUpdate[] = [],
 ): readonly Finding[] | undefined {
-  if (!mayHaveRestartRisks(facts) && !hasIsoImage(guest)) return undefined;
+  if (!mayHaveRestartRisks(facts) && !hasIsoImage(guest) && suspects.length === 0) return undefined;
   const pendingPackages = pending.changes.map(({ name }) => stripArchitecture(name));
   return assessRestartRisks({
     machine: title,
@@ -46,6 +48,7 @@ export function assessMachineRestart(
     unlock: getMachineUnlockSetting(config, guest === undefined ? { kind: 'host', node: title } : { kind: 'guest', node: title, guest }),
     guest,
     storages: valueOrDefault(storages, []),
+    suspects,
   });
 }
 
@@ -60,9 +63,7 @@ export function withRestartRisks(
   if (inspection.kind === 'skipped') return machine;
   const { reboot, unlock } = machine.settings;
   const facts = config.upgrade === 'none' ? { ...inspection, pending: emptyPackageSet } : inspection;
-  const own = assessMachineRestart(machine, facts, cluster, config);
-  const suspect = findSuspectRisk(machine.title, history, cluster.takenAtMs);
-  const restartRisks = suspect === undefined ? own : [...(own ?? []), suspect];
+  const restartRisks = assessMachineRestart(machine, facts, cluster, config, listSuspects(machine.title, history, cluster.takenAtMs));
   return {
     ...machine,
     ...omitUndefined({ restartRisks: reboot === 'never' ? undefined : restartRisks }),
@@ -70,8 +71,8 @@ export function withRestartRisks(
   };
 }
 
-function findSuspectRisk(machine: string, { records, suspicions }: SuspectHistory, nowMs: number): Finding | undefined {
-  return describeSuspectRestart(machine, listSuspectsAwaitingRestart(findMachineRecord(records, machine), suspicions, nowMs));
+function listSuspects(machine: string, { records, suspicions }: SuspectHistory, nowMs: number): readonly SuspectUpdate[] {
+  return listSuspectsAwaitingRestart(findMachineRecord(records, machine), suspicions, nowMs);
 }
 
 /** @throws UnreadableStateError, ShellError */
@@ -80,6 +81,8 @@ export async function readRestartRisks(step: MachineStep, context: RunContext, h
   const riskFacts = await readRestartRiskFacts(getHostShell(context, step.node), step.guest?.kind);
   const findGuest = ({ guests }: ClusterState) => valueOrDefault(guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   const cluster = hasIsoImage(findGuest(context.getClusterState())) ? await context.refreshClusterState() : context.getClusterState();
-  const own = assessMachineRestart({ title: step.node, guest: findGuest(cluster) }, { riskFacts }, cluster, context.runtime.config) ?? [];
-  return own.concat(findSuspectRisk(step.node, history, cluster.takenAtMs) ?? []);
+  const suspects = listSuspects(step.node, history, cluster.takenAtMs);
+  return (
+    assessMachineRestart({ title: step.node, guest: findGuest(cluster) }, { riskFacts }, cluster, context.runtime.config, suspects) ?? []
+  );
 }

@@ -121,7 +121,7 @@ function lacksRequiredChecks(step: MachineStep, context: RunContext): boolean {
 
 const refusalTexts: Readonly<Record<Exclude<RollbackRefusal, 'left-to-owner'>, string>> = {
   'not-enabled': 'snapshot: true is not set for this guest',
-  'locked-out': 'somebody would have to unlock the guest after a rollback',
+  'locked-out': 'somebody would have to unlock the guest after a rollback, or start something in it by hand',
   'no-checks': 'with upgrade: command, a rollback needs checks that passed before the update',
   'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would take back everything written since then',
   'other-cause': 'the upgrade did not cause the failure',

@@ -38,6 +38,8 @@ import { limitWaitForNameServer } from '../health/silent-name-servers.ts';
 import { buildWaveName } from '../../../engine/journal/turn-waves.ts';
 import { listSharesMissedAtStart, mountMissedShares } from '../../../engine/health/missed-shares.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { maxBootWaitMs } from '../../../engine/health/start-workloads.ts';
+import { startInterruptedWorkloads } from '../health/interrupted-workloads.ts';
 
 /** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
 export function createHealthComparisonStepHandlers(
@@ -235,6 +237,13 @@ async function probeHealth(
   if (comparison.lostShares.length > 0 && hasRestarted && !startup.isBooting && progress.hasTriedMounts !== true)
     return mountSharesAndVerifyAgain(step, comparison.lostShares, context);
   const atMs = ports.clock.elapsed() - progress.beganMs - progress.uncountedMs;
+  if (
+    (!startup.isBooting || atMs >= maxBootWaitMs) &&
+    (await startInterruptedWorkloads(step, baseline, { observation, comparison }, context))
+  ) {
+    progress.verdict = undefined;
+    return { yes: false, evidence: 'starting what does not start at boot', alsoMs: progress.uncountedMs + verdictMarginMs };
+  }
   const poll = { atMs, comparison, startup, isLastChance: isLastChanceForRollback(step, context) };
   const limitMs = minutesToMs(config.deadlines.rejoin);
   progress.verdict = advanceVerdict(progress.verdict, poll, limitMs);

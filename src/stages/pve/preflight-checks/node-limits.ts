@@ -16,8 +16,9 @@ import { hideFollowOnFindings } from './follow-on-findings.ts';
 import { runPreflightChecks, type CheckName } from './preflight.ts';
 import { mayPatchGuest } from './run-scope.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
-import { replaceInText, joinText, listDistinctTexts } from '../../../model/text/rich-text.ts';
+import { cmd, replaceInText, joinText, listDistinctTexts, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { formatSkipNodeHint } from './nodes/storages.ts';
+import { getAcceptanceId } from '../../../gates/admission/acceptable-findings.ts';
 
 /**
  * What a finding about one node or its guests skips. Any other check may show a failed node, an update that does harm or a cluster without
@@ -91,7 +92,9 @@ function findLimitAtStart(node: string, blockers: readonly Finding[], cluster: C
   const limit = findLimitOfNode(node, blockers, cluster, config);
   const isOnlyBootAtRisk = blockers
     .filter((blocker) => listAffectedNodes(blocker, cluster).includes(node))
-    .every(({ subject, check, key }) => subject === node && (check === 'restart-risk' || key?.kind === 'dkms'));
+    .every(
+      ({ subject, guests, check, key }) => subject === node && guests === undefined && (check === 'restart-risk' || key?.kind === 'dkms'),
+    );
   return limit?.skips === 'reboot' && isOnlyBootAtRisk ? { ...limit, allowsDrain: true } : limit;
 }
 
@@ -157,11 +160,18 @@ function isPartOfSetUp(blocker: Finding, cluster: ClusterState, config: RunConfi
 
 type Obstacle = Pick<NodeLimit, 'headline' | 'headlines' | 'evidence' | 'symptoms' | 'advice' | 'checks'>;
 
+/** No later run of the timer accepts what holds back a guest's restart, so the owner needs the command that does. */
+function offerAcceptance(blocker: Finding): RichText {
+  const { check, guests, subject, advice } = blocker;
+  const id = check === 'restart-risk' && guests !== undefined && blocker.id === undefined ? getAcceptanceId(blocker) : undefined;
+  return id === undefined ? advice : rich`${advice}; to reboot ${subject} anyway: ${cmd`proxroll run ${subject} --accept ${id}`}`;
+}
+
 export function summarizeBlockers(blockers: readonly Finding[]): Obstacle {
   const list = (field: 'headline' | 'evidence'): readonly string[] =>
     [...new Set(blockers.map((blocker) => blocker[field]))].filter((text) => text !== '');
   const [headlines, symptoms] = [list('headline'), list('evidence')];
-  const remedies = blockers.map((one) => replaceInText(one.advice, (text) => text.replace(formatSkipNodeHint(one.subject), '')));
+  const remedies = blockers.map((one) => replaceInText(offerAcceptance(one), (text) => text.replace(formatSkipNodeHint(one.subject), '')));
   const advice = listDistinctTexts(remedies).filter((text) => text !== '');
   return {
     headline: headlines.join('; '),

@@ -42,6 +42,7 @@ import { getUpgradePackages, planRebootWave, recordTogether } from './plan-turn.
 import { cmd } from '../../../model/text/rich-text.ts';
 import { restoreAutostart } from '../steps/reboot/suspend-autostart.ts';
 import { blameUpdatesForGuests, waitForGuestsOfNode } from './guests/unrecovered-guests.ts';
+import { startWorkloadsInGuests } from '../../../engine/health/start-workloads.ts';
 
 export async function rebootAndVerify(node: string, before: PlannedStepGroup, context: RunContext, afterPause: boolean): Promise<void> {
   const earlier = findWave(context.state(), 'after', node);
@@ -134,6 +135,7 @@ export async function executeFinalWave(node: string, after: PlannedStepGroup, co
       await syncReplicasBeforeReturn(node, context);
     for (const step of steps) if (step.kind === 'maintenance-off') await endMaintenanceAloneIfBlocked(step, context);
     await executeStepsConcurrently(steps, context);
+    if (steps.some(({ kind }) => kind === 'drain')) await startWorkloadsInGuests(context);
     if (wasDown && steps.some(({ kind }) => kind === 'rejoin')) failedJobs = await listJobsFailedByReboot(node, context);
   }
   await restoreAutostart(node, context);

@@ -16,6 +16,7 @@ import { findNodeLimit } from '../../../model/run/node-limit.ts';
 import { readTurn } from '../../../engine/turns/turn-state.ts';
 import { planRebootWave, planUpgradeWave } from './plan-turn.ts';
 import { rebootAndVerify } from './finish-turn.ts';
+import { startWorkloadsInGuests } from '../../../engine/health/start-workloads.ts';
 
 /**
  * Continues a node's turn from its phase in the journal.
@@ -83,6 +84,7 @@ async function drainAndUpgrade(node: string, wave: PlannedStepGroup, context: Ru
     // Guests may have been started on the node while we waited.
     if (begins && (await waitIfVotesAreMissing(node, context))) await drainAgain();
     await executeStep(step, context, step.kind === 'upgrade' ? ensureStillDrained : undefined);
+    if (step.kind === 'drain') await startWorkloadsInGuests(context);
     if (isLastBeforeRepair(step, wave, context)) await waitUntilRepairMayContinue(node, context);
   }
 }

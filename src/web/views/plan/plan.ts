@@ -91,7 +91,7 @@ function renderBackupJobs({ backupJobs }: Plan): SafeHtml {
 
 function renderEndedWorkloads({ endedByRestart }: Plan): SafeHtml {
   if (endedByRestart === undefined) return emptyHtml;
-  return markup`<div class="note warn"><b>${capitalizeSentence(endedWorkloadsLabel)}</b>${endedByRestart.map((ended) => markup`<p>${formatEndedWorkloads(ended)}</p>`)}</div>`;
+  return markup`<div class="note"><b>${capitalizeSentence(endedWorkloadsLabel)}</b>${endedByRestart.map((ended) => markup`<p>${formatEndedWorkloads(ended)}</p>`)}</div>`;
 }
 
 /** Returns the findings that block a run. Those that differ only in the machine's name are grouped. */

@@ -12,15 +12,11 @@ import type { Finding } from '../../../../model/run/finding.ts';
 import { rich } from '../../../../model/text/rich-text.ts';
 import { willEvacuateGuest, type PreflightCheck, type PreflightContext, type ReachableNode } from '../check-context.ts';
 import { hasIsoImage } from '../../../../model/restart-facts/restart-risks.ts';
-import { describeSuspectRestart } from '../../../../gates/failure-limits/suspect-versions.ts';
 
 export const checkRestartRisks: PreflightCheck = (context) => {
   const nodes = new Set(context.hosts.map(({ node }) => node));
   const guests = valueOrDefault(context.cluster.guests, []).filter((guest) => nodes.has(guest.node) && isKnownToBeRunning(guest));
-  return [
-    ...context.hosts.flatMap((host) => assessNode(host, context)),
-    ...guests.flatMap((guest) => [...assessGuest(guest, context), ...assessSuspects(guest, context)]),
-  ];
+  return [...context.hosts.flatMap((host) => assessNode(host, context)), ...guests.flatMap((guest) => assessGuest(guest, context))];
 };
 
 /** The checks `next-boot` and `zfs` report the gate's answer on a node's drivers and pools. */
@@ -43,10 +39,11 @@ function assessStoppedGuests(node: string, { cluster, config, scope, manualNode 
 function assessGuest(guest: GuestFacts, context: PreflightContext): readonly Finding[] {
   const { cluster, config, scope } = context;
   const facts = cluster.guestRiskFacts?.find(({ vmid }) => vmid === guest.vmid)?.facts;
-  if ((facts === undefined && !hasIsoImage(guest)) || !willEvacuateGuest(guest, context)) return [];
+  const suspects = cluster.suspectRestarts?.find(({ vmid }) => vmid === guest.vmid)?.suspects;
+  if (((facts ?? suspects) === undefined && !hasIsoImage(guest)) || !willEvacuateGuest(guest, context)) return [];
+  const method = chooseEvacuationMethod(guest, cluster, config);
   // A guest that this run has stopped may serve the share, and the image of a VM that migrates is judged with its move.
   const hasStoppedGuests = scope.temporaryChanges?.some(({ kind }) => kind === 'guest-stopped' || kind === 'ha-stopped') === true;
-  const needsImages = !hasStoppedGuests && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config));
   const machine = formatGuestTitle(guest);
   return assessRestartRisks({
     machine,
@@ -55,20 +52,16 @@ function assessGuest(guest: GuestFacts, context: PreflightContext): readonly Fin
     pendingPackages: [],
     unlock: getMachineUnlockSetting(config, { kind: 'guest', node: machine, guest }),
     guest,
-    storages: needsImages ? valueOrDefault(cluster.storages, []) : [],
-  }).map((risk) => offerPatching({ ...risk, evidence: `${risk.evidence}; draining ${guest.node} restarts it` }, guest.node));
+    storages: !hasStoppedGuests && isShutdownMethod(method) ? valueOrDefault(cluster.storages, []) : [],
+    suspects: evacuationRestartsGuest(method, guest.kind) ? suspects : undefined,
+  }).map((risk) => toNodeRisk({ ...risk, evidence: `${risk.evidence}; draining ${guest.node} restarts it` }, guest));
 }
 
-/** One guest's suspect does not hold back its node's fixes, so the owner is only warned. */
-function assessSuspects(guest: GuestFacts, context: PreflightContext): readonly Finding[] {
-  const { cluster, config } = context;
-  const risk = describeSuspectRestart(
-    formatGuestTitle(guest),
-    cluster.suspectRestarts?.find(({ vmid }) => vmid === guest.vmid)?.suspects ?? [],
-  );
-  if (risk === undefined || !willEvacuateGuest(guest, context)) return [];
-  if (!evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind)) return [];
-  return [{ ...risk, severity: 'warning', evidence: `${risk.evidence}; draining ${guest.node} restarts it` }];
+/** A finding can be accepted only under the name of a node. */
+function toNodeRisk(risk: Finding, { node, vmid }: GuestFacts): Finding {
+  const { key, subject } = risk;
+  if (key?.kind !== 'suspect-update' && key?.kind !== 'started-by-hand') return offerPatching(risk, node);
+  return { ...risk, subject: node, guests: [subject], key: { ...key, names: [`${vmid}`] } };
 }
 
 function offerPatching(risk: Finding, node: string): Finding {

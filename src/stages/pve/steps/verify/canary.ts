@@ -35,6 +35,7 @@ import { requestPowerGoal, verifyPowerGoal } from '../../migration/round.ts';
 import { createFailurePause, createNotTriedPause, isCanaryAccepted, recordCanaryResult, type TrialObstacle } from './canary-pauses.ts';
 import { findWave } from '../../../../engine/journal/turn-waves.ts';
 import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
+import { startWorkloadsInGuests } from '../../../../engine/health/start-workloads.ts';
 
 export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> = {
   remember: async (step, context) => {
@@ -186,6 +187,7 @@ async function verifyProbes(step: CanaryStep, context: RunContext): Promise<Step
   const recorded = context.state().baselines.flatMap(({ turn, guests }) => (turn === node ? guests : []));
   const baselines = recorded.filter(({ vmid }) => vmid === canary.vmid).map(toMachineBaseline);
   const pending = { yes: false, isInterruptible: true } as const;
+  if (baselines.some(({ system }) => system?.start !== undefined)) await startWorkloadsInGuests(context);
   const problem = await findProblem(baselines, context);
   if (problem !== undefined) return { ...pending, evidence: problem, timeoutCode: 'canary.failed' };
   if ((await readUptimeS(step, context)) === undefined) return { ...pending, evidence: 'it has stopped', timeoutCode: 'canary.failed' };

@@ -1,0 +1,52 @@
+/** Decides which services and containers proxroll starts again after a restart, because they ran before it and nothing else would. */
+import { isSupervisedProgram } from './supervised-programs.ts';
+import { findWorkload, isRunning, type Workload } from './workload.ts';
+
+/** Kubernetes, Nomad, Home Assistant's Supervisor, CI runners, BuildKit and `docker compose run` make these containers as they need them. */
+const orchestratedPattern =
+  /^(k8s_|hassio_|addon_|buildx_buildkit_|runner-.*-concurrent-|(GITEA|FORGEJO)-ACTIONS-)|[-_]run[-_][0-9a-f]{12}$|-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+/** What a cluster manager has moved to another machine during the restart must not start here too. */
+const managerPatterns: Readonly<Record<Workload['kind'], RegExp>> = {
+  service: /^(pacemaker|keepalived|ucarp|ctdb)\b/,
+  container: /^(pacemaker|nomad|hassio_supervisor)\b/,
+};
+
+/** Something that had run for less time may be a job. */
+const maxJobAgeMs = 24 * 60 * 60_000;
+
+export function isStartedByOrchestrator(container: string): boolean {
+  return orchestratedPattern.test(container);
+}
+
+export function isOpenrcService({ kind, name }: Workload): boolean {
+  return kind === 'service' && !name.includes('.service') && !isSupervisedProgram(name);
+}
+
+/** With OpenRC and Podman, only the restart shows whether something else starts a workload that is not set to start at boot. */
+export function listStartedByHand(all: readonly Workload[]): readonly Workload[] {
+  const isManaged = ({ kind }: Workload): boolean => all.some((other) => isRunning(other) && managerPatterns[kind].test(other.name));
+  return all.filter((one) => {
+    const isManual = one.startMode === 'manual' || (one.startMode === 'on-demand' && (one.engine === 'podman' || isOpenrcService(one)));
+    return isManual && isRunning(one) && one.trigger === undefined && !isStartedByOrchestrator(one.name) && !isManaged(one);
+  });
+}
+
+/** Lists what has not run since it was stopped, in the order in which it was once started. A container that is gone cannot be started. */
+export function listDueStarts(startedByHand: readonly Workload[], current: readonly Workload[]): readonly Workload[] {
+  return startedByHand
+    .filter((before) => {
+      const now = findWorkload(current, before);
+      return now?.state === 'stopped' && !hasFinishedAgain(before, now);
+    })
+    .sort((a, b) => (a.startedAtMs ?? 0) - (b.startedAtMs ?? 0));
+}
+
+export function hasStayedDown(before: Workload, now: Workload | undefined): boolean {
+  return now !== undefined && (now.state === 'failed' || (now.state === 'stopped' && !hasFinishedAgain(before, now)));
+}
+
+/** A job that a restart has interrupted ends by itself after its second start. */
+function hasFinishedAgain({ ageMs = Infinity, startedAtMs }: Workload, now: Workload): boolean {
+  return ageMs < maxJobAgeMs && now.hasExitedCleanly === true && (now.startedAtMs ?? startedAtMs) !== startedAtMs;
+}
