@@ -80,7 +80,9 @@ function needsShutdownAfterBoot(guest: GuestFacts, change: StoppedChange, situat
   const changedAtMs = run.changedAtMs[getTemporaryChangeId(change)] ?? 0;
   const moves = listMovesOfGuest(run, guest.vmid).filter(({ startedAtMs }) => isAtOrAfter(timeline, startedAtMs, changedAtMs));
   const lastSuccess = moves.map(({ end }) => end).lastIndexOf('arrived');
-  const failures = moves.length - 1 - lastSuccess;
-  if (!guest.config.known || !guest.config.value.onBoot || failures >= config.attempts.guest) return false;
+  // The attempts from before the boot say nothing about the guest that is running now.
+  const countFailures = () =>
+    moves.slice(lastSuccess + 1).filter(({ startedAtMs }) => !hasBootedSince(situation, guest.node, startedAtMs)).length;
+  if (!guest.config.known || !guest.config.value.onBoot || countFailures() >= config.attempts.guest) return false;
   return hasBootedSince(situation, guest.node, moves[lastSuccess]?.startedAtMs ?? changedAtMs) && isUp(situation, guest);
 }
