@@ -70,7 +70,9 @@ const failingInDpkg = ['php-option', 'nginx-directive'];
 
 for (const suite of ['bookworm', 'trixie'] as const) {
   // A check is a request from the node, which a guest's recording does not have.
-  for (const { name, outcome } of selectCases(suite, []).filter(({ settings }) => settings?.checks === undefined)) {
+  for (const { name, outcome } of selectCases(suite, []).filter(
+    ({ settings, meetsTransfer }) => settings?.checks === undefined && meetsTransfer !== true,
+  )) {
     const expected =
       outcome === 'rolled back' && !failingInDpkg.includes(name)
         ? ['broken', 'healthy']

@@ -3,6 +3,7 @@ import type { Suite } from '../../suite.ts';
 import * as apps from './applications.ts';
 import { migrate, removeName, renameService, shipFile, signalAfter } from './changes.ts';
 import { breakingServerUpdates, soundServerUpdates, wrongAnswers } from './server-cases.ts';
+import { shareSetup } from './transfer.ts';
 import type { Outcome, Update } from './update.ts';
 
 /** After an update of the kind `wrong-answer`, every service runs and every port is open, but clients get errors. */
@@ -48,6 +49,7 @@ const soundUpdates: Readonly<Record<string, Update>> = {
   apache,
   postfix,
   samba: { ...samba, packages: ['samba', 'python3-samba'], isSecurityFix },
+  'samba-transfer': { ...samba, ...withRestart, setup: shareSetup, meetsTransfer: true },
   unbound,
   mosquitto,
   fail2ban,
@@ -123,7 +125,7 @@ const updatesWithWrongAnswers: Readonly<Record<string, Update>> = {
 /** To save time, these cases run in one suite only, unless `--only` names them. Those of `applications.ts` are still updated in both. */
 const casesOfOneSuite: Readonly<Record<Suite, readonly string[]>> = {
   trixie: [
-    ...['unbound', 'mosquitto', 'fail2ban', 'python-idle', 'libpq', 'dbus-activation', 'retry-at-boot'],
+    ...['unbound', 'mosquitto', 'fail2ban', 'python-idle', 'libpq', 'dbus-activation', 'retry-at-boot', 'samba-transfer'],
     ...['postfix-port', 'instance-option', 'php-option', 'redis-crash-3s', 'nginx-502', 'apache-403', 'unbound-refuses'],
     ...Object.keys({ ...soundServerUpdates, ...breakingServerUpdates, ...wrongAnswers }),
   ],

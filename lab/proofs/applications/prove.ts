@@ -50,7 +50,7 @@ export async function proveApplications(labRun: LabRun, request: LabRequest): Pr
     for (const testCase of share) {
       try {
         const result = await runAndPrintCase(testCase, site);
-        if (record === true) writeRecording(suite, testCase.name, result.journal, result.exchanges);
+        if (record === true && testCase.meetsTransfer !== true) writeRecording(suite, testCase.name, result.journal, result.exchanges);
         finished.push(result);
       } catch (error) {
         console.error(`${testCase.name}:`, error);

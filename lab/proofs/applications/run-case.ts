@@ -17,6 +17,7 @@ import type { ApplicationCase } from './cases.ts';
 import { locateLayer } from './layers.ts';
 import { listOutdatedServices } from './needrestart.ts';
 import { publishUpdate, versionSuffix } from './repack.ts';
+import { runDuringTransfer } from './transfer.ts';
 import { rejoinMinutes } from './update.ts';
 
 /** As on a real site, the services have been running for a while when the run begins. */
@@ -49,6 +50,7 @@ export interface CaseResult {
   readonly hasSnapshot: boolean;
   /** What needrestart found after a security fix and before any restart. */
   readonly outdatedServices: readonly string[] | undefined;
+  readonly transferProblems: readonly string[];
   readonly archives: readonly string[];
   readonly journal: readonly JournalEntry[];
   readonly serviceLog: string;
@@ -107,6 +109,8 @@ async function patchGuest(testCase: ApplicationCase, guest: AttachedGuest, site:
     keep_snapshot_days: 0,
     guests: { default: 'shutdown', patch: { [vmid]: { name, snapshot: true, ...testCase.settings } } },
   };
+  const runImpatiently = () => runService(site, { ...config, deadlines: { ...config.deadlines, drain: 1 } });
+  const transferProblems = testCase.meetsTransfer === true ? await runDuringTransfer(guest, runImpatiently) : [];
   const serviceLog = await runService(site, config).finally(() => (cluster.asked = asked));
 
   const final = await inspect();
@@ -121,6 +125,7 @@ async function patchGuest(testCase: ApplicationCase, guest: AttachedGuest, site:
     hasRestarted: guest.boots > (isRolledBack ? 2 : 1),
     hasSnapshot: guest.guest.snapshots.some(isSnapshotBeforeUpdate),
     outdatedServices,
+    transferProblems,
     archives: (await guest.runScript('find /var/cache/apt -name "*.deb"')).match(/.+/g) ?? [],
     journal: await readLatestJournalEntries(node),
     serviceLog,

@@ -20,6 +20,7 @@ export function verifyCase(result: CaseResult): Verdict {
   const { name, kind, outcome: expected, restartDifference } = testCase;
   const outcome = getOutcome(result);
   return createVerdict(`${name} is ${expected}`, [
+    ...result.transferProblems,
     ...(updated.hasUpdate ? [] : ['the update was not installed']),
     ...(updated.works === (kind === 'sound') ? [] : [`the case is invalid: its request ${updated.works ? 'works' : 'fails'}`]),
     ...(outcome === expected ? [] : [`it is ${outcome}`]),

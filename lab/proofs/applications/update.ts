@@ -22,6 +22,8 @@ export interface Update {
   readonly isSecurityFix?: true;
   /** Why that decision may differ. */
   readonly restartDifference?: string;
+  /** A first run meets a transfer to this application's Samba, which outlasts its wait. */
+  readonly meetsTransfer?: true;
   /** By default, a breaking update must be rolled back, and any other must pass. */
   readonly outcome?: Outcome;
 }
