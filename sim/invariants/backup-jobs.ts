@@ -7,6 +7,8 @@ const foreseeableMs = 10 * 60_000;
 
 export function checkBackupJobsGoFirst(history: RunHistory): string | undefined {
   if (history.world.spec.backupJobs === undefined) return undefined;
+  if (history.journal.some(({ event }) => 'accepted' in event && event.accepted?.some(({ id }) => id.endsWith('/backup-jobs')) === true))
+    return undefined;
   const harm = history.facts.find((fact) => isSkippedSilently(fact, history) || hasFailedForTurn(fact, history));
   return harm && `${harm.subject}: ${harm.text}`;
 }
@@ -19,10 +21,8 @@ function isSkippedSilently({ event, atMs }: WorldLogEntry, { world, journal }: R
   );
 }
 
-function hasFailedForTurn({ event, atMs }: WorldLogEntry, { world, journal, config }: RunHistory): boolean {
+function hasFailedForTurn({ event, atMs }: WorldLogEntry, { world, journal }: RunHistory): boolean {
   if (event.type !== 'backup.ended' || event.owner !== 'user' || !/is locked|unable to find/.test(event.error ?? '')) return false;
-  const began = journal.filter((entry) => entry.atMs <= atMs && entry.event.type === 'run.began').at(-1);
-  if (began === undefined || config.windows.length > 0 || atMs - began.atMs >= config.deadlines.drain * 60_000) return false;
   const turn = new RegExp(`^(turn:(vm|ct) ${event.vmid}\\b|before:${world.spec.guests?.[event.vmid]?.on ?? ''}$)`);
   return journal.some((entry) => entry.event.type === 'steps.planned' && turn.test(entry.event.wave) && isRecent(entry.atMs, atMs));
 }

@@ -36,7 +36,7 @@ function findLostService({ inside, up, hangs, spec }: SimGuest): string | undefi
 }
 
 /**
- * Checks that the run waits for backups and file writes. Interruptions by faults or by an operator do not count, nor does work that began
+ * Checks that the run waits for backups and file writes. Interruptions by faults, by an operator or with `--accept` do not count, nor does work that began
  * when the HA manager could no longer be kept from restarting its server.
  */
 export function checkNoClientWorkInterrupted({ facts, journal, world, processes }: RunHistory): string | undefined {
@@ -45,7 +45,9 @@ export function checkNoClientWorkInterrupted({ facts, journal, world, processes 
     // A guest's stop is logged right after the work that it interrupts.
     const next = facts.slice(index).find(({ event }) => event.type !== 'cut-off');
     if (next?.event.type !== 'guest.stopped' || world.guests.find(next.event.vmid)?.inside?.name !== machine) return false;
-    if (stopsByOperator.has(next.index)) return true;
+    const id = `${next.event.vmid}/clients`;
+    const isAccepted = journal.some(({ event }) => 'accepted' in event && event.accepted?.some((finding) => finding.id === id) === true);
+    if (isAccepted || stopsByOperator.has(next.index)) return true;
     const request = next.event.cause === 'restart-migration' ? findPendingHaMoveRequest(facts, next.event.vmid, index) : undefined;
     return request !== undefined && beganAtMs !== undefined && beganTooLateToProtect(beganAtMs, request, { world, processes });
   };

@@ -45,7 +45,9 @@ export function interruptClientWork(
   why: string,
 ): void {
   const lost = [
-    ...node.serving.writers.map(({ user, file, beganAtMs }) => ({ what: `${user} in ${file}`, beganAtMs })),
+    ...node.serving.writers
+      .filter(({ isIdle }) => isIdle !== true)
+      .map(({ user, file, beganAtMs }) => ({ what: `${user} in ${file}`, beganAtMs })),
     ...(who === 'all'
       ? node.backupTasks.map(({ type, id, startedAtS }) => ({ what: `${type} of ${id}`, beganAtMs: startedAtS * 1000 }))
       : []),

@@ -4,6 +4,8 @@ export interface SimFileWriter {
   readonly user: string;
   readonly file: string;
   readonly beganAtMs: number;
+  /** True if the client only keeps the file open. */
+  readonly isIdle?: boolean;
 }
 
 export class SimServerState {

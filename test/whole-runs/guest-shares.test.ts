@@ -51,41 +51,72 @@ const openFile = {
   opens: { 1: { server_id: { pid: '7' }, access_mask: { WRITE_DATA: true } } },
 };
 
-for (const [action, due, pending] of [
-  ['shutdown', 'pve1', 'pending: []'],
-  ['restart', '', libc],
-])
-  test(`a transfer that the ${action} of a file server cuts off is named`, async () => {
-    const log = await run(`
-world: lone-node
-due: [${due}]
-guests: { 112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { ${pending}, services: [smbd.service] } } }
-config: { guests: { default: shutdown, patch: { 112: { name: nas } } } }
-do: [{ when: run began, call: lies, times: 1000, command: smbstatus, says: '${JSON.stringify({ sessions: {}, open_files: { openFile } })}' }]
-expect: { run: finished, guests: { 112: { running: true, interruptions: 1 } } }
-`);
-    assert.match(log, new RegExp(`its ${action} has cut off what was still being written over SMB: somebody to /srv/film.mkv`));
-  });
-
 const endlessSmbWriter = `call: lies, times: 1000, command: smbstatus, says: '${JSON.stringify({ sessions: {}, open_files: { openFile } })}'`;
 const nfsClient = '{ when: run began, call: lies, times: 1000, command: state established, says: "0 0 192.0.2.5:2049 192.0.2.7:890" }';
+
+const nasWith = (inside: string): string => `112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { ${inside} } }`;
+
+function runWithNas(due: string, guests: string, policy: string, faults: string, expected: string): Promise<string> {
+  return run(`
+world: lone-node
+trigger: timer
+due: [${due}]
+guests: { ${guests} }
+config: { deadlines: { drain: 20 }, guests: { default: ${policy}, patch: { ${guests.includes('111:') ? '111: { name: media }, ' : ''}112: { name: nas } } } }
+do: [${faults}]
+expect: { run: finished, ${expected} }
+`);
+}
 
 for (const [action, due, pending, policy] of [
   ['shutdown', 'pve1', 'pending: []', 'shutdown'],
   ['shutdown', 'pve1', 'pending: []', 'leave'],
   ['restart', '', libc, 'shutdown'],
-])
-  test(`an NFS writer is named after the ${action} of its server with the policy ${policy}`, async () => {
-    const log = await run(`
+] as const)
+  for (const [protocol, service, fault] of [
+    ['SMB', 'smbd', `{ when: run began, ${endlessSmbWriter} }`],
+    ['NFS', 'nfs-server', nfsClient],
+  ] as const)
+    test(`the ${action} of a server with the policy ${policy} is ${protocol === 'SMB' ? 'postponed for an SMB writer' : 'not postponed for an NFS mount'}`, async () => {
+      const interruptions = protocol === 'SMB' ? 0 : 1;
+      const expected = `guests: { 112: { running: true, interruptions: ${interruptions} } }`;
+      const log = await runWithNas(due, nasWith(`${pending}, services: [${service}.service]`), policy, fault, expected);
+      assert.equal(/somebody is writing to \/srv\/film.mkv.* --accept 112\/clients/.test(log), protocol === 'SMB');
+    });
+
+test('a transfer that begins while the other guests stop calls the reboot off', async () => {
+  const guests = `111: { kind: lxc, name: media, on: pve1, storage: local, inside: { pending: [], ${fstab('nofail')} } }, ${nasWith('pending: [], services: [smbd.service]')}`;
+  const expected =
+    'nodes: { pve1: { reboots: 0 } }, guests: { 111: { running: true, interruptions: 1 }, 112: { running: true, interruptions: 0 } }';
+  const log = await runWithNas('pve1', guests, 'shutdown', `{ when: pve/pve1/stop-guests started, ${endlessSmbWriter} }`, expected);
+  assert.match(log, /T\+00:0\d:.*ct 111 +started[^]*--accept 112\/clients/);
+});
+
+test('a writer that goes down with the node does not postpone its reboot', async () => {
+  const sessions = { 1: { server_id: { pid: '7' }, remote_machine: '10.98.0.111' } };
+  const fault = `{ when: run began, call: lies, times: 1000, command: smbstatus, says: '${JSON.stringify({ sessions, open_files: { openFile } })}' }`;
+  const guests = `111: { kind: lxc, name: media, on: pve1, storage: local, inside: { pending: [] } }, ${nasWith('pending: [], services: [smbd.service]')}`;
+  await runWithNas(
+    'pve1',
+    guests,
+    'shutdown',
+    fault,
+    'nodes: { pve1: { reboots: 1 } }, guests: { each: { running: true, interruptions: 1 } }',
+  );
+});
+
+test('a writer that begins during the upgrade postpones the update command', async () => {
+  const log = await run(`
 world: lone-node
-due: [${due}]
-guests: { 112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { ${pending}, services: [nfs-server.service] } } }
-config: { guests: { default: ${policy}, patch: { 112: { name: nas } } } }
-do: [${nfsClient}]
-expect: { run: finished, guests: { 112: { running: true, interruptions: 1 } } }
+due: []
+guests: { ${nasWith('pending: [{ name: tzdata, from: 2025a-1, to: 2025b-1 }], services: [smbd.service], update-command: { for: 5s }')} }
+config: { guests: { patch: { 112: { name: nas, snapshot: true, update: update-nas } } } }
+do: [{ when: package tzdata changes in guest 112, ${endlessSmbWriter} }]
+expect: { run: finished, guests: { 112: { interruptions: 0 } } }
 `);
-    assert.match(log, new RegExp(`its ${action} may have cut off a transfer over NFS from 192.0.2.7`));
-  });
+  assert.match(log, /its update command was not run, because somebody is writing[^]*\(nas\)\/prove: done/);
+  assert.doesNotMatch(log, /update-app: started/);
+});
 
 function moveByHa(inside: string, faults = ''): Promise<string> {
   return run(`
@@ -102,13 +133,17 @@ test('HA moves a file server after its writer has finished', async () => {
   assert.doesNotMatch(await moveByHa(writer('for: 3m')), /cut off/);
 });
 
-for (const [direction, when, order] of [
-  ['away', 'run began', /its move has cut off .* SMB: somebody to \/srv\/film.mkv[^]*pve2\/reboot/],
-  ['back', 'pve/pve2/reboot done', /pve2\/reboot[^]*its move has cut off .* SMB: somebody to \/srv\/film.mkv/],
-] as const)
-  test(`a transfer is named if HA cuts it off by moving its server ${direction}`, async () => {
-    assert.match(await moveByHa('services: [smbd.service]', `{ when: ${when}, ${endlessSmbWriter} }`), order);
-  });
+test('HA does not move a file server whose writer outlasts the wait', async () => {
+  const log = await run(`
+world: three-nodes
+trigger: timer
+due: [pve2]
+guests: { 112: { kind: lxc, name: nas, on: pve2, ha: { state: started }, inside: { pending: [], ${writer('for: 9h')} } } }
+config: { deadlines: { drain: 20 }, guests: { patch: { 112: { name: nas } } } }
+expect: { run: finished, nodes: { pve2: { reboots: 0 } }, guests: { 112: { running: true, at-home: true, interruptions: 0 } } }
+`);
+  assert.match(log, /alice at 192.0.2.7 is writing.* --accept 112\/clients/);
+});
 
 test('a client is not rolled back because its file server is', async () => {
   const log = await run(`

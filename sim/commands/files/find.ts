@@ -1,6 +1,6 @@
 /**
  * Simulates the `find` commands that proxroll runs. They list installed kernels, new conffile versions, apt's input files,
- * cached archives, DKMS modules, backup logs, outdated QEMU processes and signs of DRBD, multipath and GlusterFS.
+ * cached archives, DKMS modules, backup logs, idle open files, outdated QEMU processes and signs of DRBD, multipath and GlusterFS.
  */
 import { createHash } from 'node:crypto';
 import { vzdumpLogFolder, buildVzdumpLogs } from '../../cluster/backup-logs.ts';
@@ -14,6 +14,7 @@ const dayMs = 86_400_000;
 
 export function simulateFind(process: SimProcess): number {
   const folder = process.argv[1] ?? '';
+  if (process.argv.includes('-cmin')) return printIdleFiles(process);
   if (process.argv.includes('.pxarexclude')) {
     process.out(...[...process.node.files.keys()].filter((path) => path.endsWith('/.pxarexclude')));
     return 0;
@@ -93,4 +94,17 @@ function printArchives(process: SimProcess): number {
   for (const [archive, bytes] of process.node.apt.fetched)
     process.out(`${formatDebFileName(archive)}\t${printsSize ? bytes : `${publishedS}.0000000000`}`);
   return 0;
+}
+
+/** Knows only the files that SMB clients have open. Source: find(1). */
+function printIdleFiles(process: SimProcess): number {
+  const { argv, node, world } = process;
+  const beforeMs = world.timers.now() - Number(argv.at(-1)) * 60_000;
+  let exitCode = 0;
+  for (const path of argv.slice(2, argv.indexOf('-maxdepth'))) {
+    const opens = node.serving.writers.filter(({ file }) => file === path);
+    if (opens.length === 0) exitCode = process.fail(1, `find: '${path}': No such file or directory`);
+    else if (opens.every(({ isIdle, beganAtMs }) => isIdle === true && beganAtMs < beforeMs)) process.out(path);
+  }
+  return exitCode;
 }

@@ -111,3 +111,12 @@ export const nfsClientsQuery: Query<readonly string[]> = textQuery(
     return [...new Set(addresses)].sort();
   },
 );
+
+/**
+ * Lists those of the files, given as absolute paths, that have not changed for some time. It uses the time of the status change, because a
+ * client can set that of the modification. A file that has gone is left out, for which `find` exits with 1.
+ */
+export function idleFilesQuery(paths: readonly string[], minutes: number): Query<readonly string[]> {
+  const command = readOnlyCommand(commandTimeoutsMs.file, 'find', '-L', ...paths, '-maxdepth', '0', '-cmin', `+${minutes}`);
+  return rawQuery(command, ({ stdout }) => stdout.split('\n').filter((line) => paths.includes(line)));
+}

@@ -1,10 +1,13 @@
-/** Holds a turn back while a backup job of the owner is running or due. When the time for waiting is used up, the turn goes ahead. */
+/** Holds a turn back while a backup of the owner is running or due. When the time for waiting is used up, the turn is postponed. */
 import { tryQuery } from '../../clients/core/query.ts';
-import { clusterTasksQuery, filterRunningTasks } from '../../clients/proxmox/pvesh.ts';
+import { clusterTasksQuery, filterRunningTasks, type ClusterTask } from '../../clients/proxmox/pvesh.ts';
 import { findBackupConflict, getRemainingWaitMs, isJobAffected, schedulerLagMs, trackBackupJob } from '../../gates/backups/backup-jobs.ts';
 import type { BackupConflict, TrackedBackupJob, TurnScope } from '../../gates/backups/backup-jobs.ts';
-import { formatBackupJob } from '../../model/guests/backup-job.ts';
-import { knownValue, type QueryResult } from '../../model/query-result.ts';
+import { formatBackupJob, moveScheduleAdvice } from '../../model/guests/backup-job.ts';
+import { getInterruptionId, isInterruptionAccepted, offerInterruption } from '../../model/run/interruption.ts';
+import type { PauseReasonTemplate } from '../../model/run/pause.ts';
+import { rich } from '../../model/text/rich-text.ts';
+import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { readBackupJobs } from './backup-jobs.ts';
 import { getLocalShell, type RunContext } from '../context/run-context.ts';
@@ -18,6 +21,8 @@ interface BackupJobState {
   readAtMs: number;
   busyAtMs: number;
   waitedMs: number;
+  /** The last answer about the tasks, with its monotonic time. */
+  tasks?: { readonly readAtMs: number; readonly result: QueryResult<readonly ClusterTask[]> };
 }
 
 declare module '../context/per-run-state.ts' {
@@ -32,7 +37,7 @@ export interface PendingTurn {
   readonly estimateMs: number;
 }
 
-type BackupObstacle = BackupConflict | { readonly kind: 'unknown'; readonly why: string };
+export type BackupObstacle = BackupConflict | { readonly kind: 'unknown'; readonly why: string };
 
 /** A turn may take this much longer than estimated, for example in the queue for restarts. */
 const marginMs = 5 * 60_000;
@@ -57,14 +62,21 @@ export async function readTrackedJobs(context: RunContext): Promise<QueryResult<
   return knownValue(state.jobs);
 }
 
-export async function findBackupObstacle({ scope, estimateMs }: PendingTurn, context: RunContext): Promise<BackupObstacle | undefined> {
+/** @param maxTaskAgeMs - Lets the turns that wait together share one query. */
+export async function findBackupObstacle(
+  { machine, scope, estimateMs }: PendingTurn,
+  context: RunContext,
+  maxTaskAgeMs = 0,
+): Promise<BackupObstacle | undefined> {
+  if (isInterruptionAccepted(machine, 'backup-jobs', context.state())) return undefined;
   const mayMeetJobs = context.getClusterState().mayHaveBackupJobs === true && scope.guests.length + scope.storages.length > 0;
   const jobs = mayMeetJobs ? await readTrackedJobs(context) : knownValue([]);
   if (!jobs.known) return { kind: 'unknown', why: jobs.why };
-  if (scope.backupNode === undefined && !jobs.value.some((job) => isJobAffected(job, scope))) return undefined;
+  const isExpected = scope.backupNode !== undefined || jobs.value.some((job) => isJobAffected(job, scope));
+  if (!isExpected && !mayMeetUnlistedBackup(scope, context)) return undefined;
   const nowMs = context.runtime.ports.clock.now();
-  const tasks = await tryQuery(getLocalShell(context), clusterTasksQuery);
-  if (!tasks.known) return { kind: 'unknown', why: tasks.why };
+  const tasks = await readTasks(maxTaskAgeMs, context);
+  if (!tasks.known) return isExpected ? { kind: 'unknown', why: tasks.why } : undefined;
   const state = getState(context);
   const activity = { nowMs, jobs: jobs.value, runningTasks: filterRunningTasks(tasks.value), busyAtMs: state.busyAtMs };
   const conflict = findBackupConflict(scope, estimateMs + marginMs, activity);
@@ -72,9 +84,24 @@ export async function findBackupObstacle({ scope, estimateMs }: PendingTurn, con
   return conflict;
 }
 
-function getWaitLimitMs({ kind }: BackupObstacle, { estimateMs }: PendingTurn, context: RunContext): number {
-  const maxWaitMs = kind === 'unknown' ? maxUnreadableWaitMs : minutesToMs(context.runtime.config.deadlines.drain);
-  return getRemainingWaitMs(getState(context).waitedMs, maxWaitMs, getSpareMs(estimateMs, context));
+/** A backup that was started by hand or by cron shows only as a task. Listing the tasks costs a second of CPU, so a recent answer counts. */
+function mayMeetUnlistedBackup({ guests }: TurnScope, context: RunContext): boolean {
+  const { tasks: last } = getState(context);
+  const ageMs = context.runtime.ports.clock.elapsed() - (last?.readAtMs ?? Number.NEGATIVE_INFINITY);
+  const seen = [
+    ...valueOrDefault(context.getClusterState().tasks, []),
+    ...filterRunningTasks(last?.result.known === true ? last.result.value : []),
+  ];
+  const isOutdated = Math.min(ageMs, context.getClusterStateAgeMs()) > maxJobListAgeMs;
+  return guests.some((guest) => isOutdated || seen.some(({ type, node }) => type === 'vzdump' && node === guest.node));
+}
+
+async function readTasks(maxAgeMs: number, context: RunContext): Promise<QueryResult<readonly ClusterTask[]>> {
+  const [state, { clock }] = [getState(context), context.runtime.ports];
+  if (state.tasks !== undefined && clock.elapsed() - state.tasks.readAtMs < maxAgeMs) return state.tasks.result;
+  const result = await tryQuery(getLocalShell(context), clusterTasksQuery);
+  state.tasks = { readAtMs: clock.elapsed(), result };
+  return result;
 }
 
 /** Returns the time after which work of this length no longer fits into the window or the run. */
@@ -91,12 +118,21 @@ export function hasMetRunningJob(context: RunContext): boolean {
   return getState(context).busyAtMs > 0;
 }
 
-/** Returns how long the turn may wait, or 0 if it begins now. A wait that ends before the job starts would only bring the two closer. */
-export async function readBackupWaitLimitMs(turn: PendingTurn, context: RunContext): Promise<number> {
-  const obstacle = await findBackupObstacle(turn, context);
-  if (obstacle === undefined) return 0;
-  const limitMs = getWaitLimitMs(obstacle, turn, context);
+/** Returns how long the turn may wait, or 0 if that is in vain, because the time would be up before the job starts. */
+export function getBackupWaitLimitMs(obstacle: BackupObstacle, { estimateMs }: PendingTurn, context: RunContext): number {
+  const maxWaitMs = obstacle.kind === 'unknown' ? maxUnreadableWaitMs : minutesToMs(context.runtime.config.deadlines.drain);
+  const limitMs = getRemainingWaitMs(getState(context).waitedMs, maxWaitMs, getSpareMs(estimateMs, context));
   return limitMs > (obstacle.kind === 'due' ? obstacle.inMs + schedulerLagMs : pollMs) ? limitMs : 0;
+}
+
+/** Says why a machine's work is postponed. The headline completes "because". */
+export function describeLastingBackup(machine: string, obstacle: BackupObstacle): PauseReasonTemplate {
+  const remedy = obstacle.kind === 'unknown' ? 'fix that' : `if that happens every time, ${moveScheduleAdvice}`;
+  return {
+    headline: obstacle.kind === 'unknown' ? 'the backup jobs cannot be read' : 'a backup lasts longer than the run can wait',
+    evidence: obstacle.kind === 'unknown' ? obstacle.why : describeObstacle(obstacle),
+    advice: (retry) => rich`${remedy}; ${offerInterruption([getInterruptionId(machine, 'backup-jobs')], retry)}`,
+  };
 }
 
 /**

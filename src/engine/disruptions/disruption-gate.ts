@@ -3,6 +3,8 @@ import { assessMachineDowntime, type MachineDependency } from '../../gates/disru
 import type { Step } from '../../model/plan/step.ts';
 import { unknownValue, type QueryResult } from '../../model/query-result.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
+import { offerInterruption, parseInterruptionId } from '../../model/run/interruption.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { getStepHandler, minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
@@ -53,12 +55,14 @@ async function readDependencies(
 
 export function createUnsafeRebootPause(
   step: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>,
-  { why, fix }: { readonly why: string; readonly fix: RichText },
+  { why, fix, acceptanceIds }: { readonly why: string; readonly fix: RichText; readonly acceptanceIds?: readonly string[] },
 ): PauseError {
   return new PauseError('reboot.unsafe', {
     headline: describeRefusal(step),
     evidence: why,
-    advice: (retry) => rich`${fix}; then: ${retry}`,
+    advice: (retry) =>
+      acceptanceIds === undefined ? rich`${fix}; then: ${retry}` : rich`${fix}, and try again; ${offerInterruption(acceptanceIds, retry)}`,
+    ...omitUndefined({ acceptable: acceptanceIds?.flatMap((id) => parseInterruptionId(id) ?? []) }),
   });
 }
 

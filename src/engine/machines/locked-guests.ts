@@ -1,6 +1,6 @@
 /**
  * Keeps a locked guest from holding up the others. It goes to the end of its stage, and is then waited for as long as its turn still fits
- * into the window and the run. The lock is usually that of a long backup.
+ * into the window and the run. The lock is usually that of a long backup. So it goes with a guest that such a backup has yet to reach.
  */
 import { getMachineTurnScope } from '../../gates/backups/backup-jobs.ts';
 import { moveScheduleAdvice } from '../../model/guests/backup-job.ts';
@@ -10,8 +10,16 @@ import { valueOrDefault } from '../../model/query-result.ts';
 import { betweenMachines } from '../requests/control-requests.ts';
 import type { RunContext } from '../context/run-context.ts';
 import type { MachinePatchStage } from '../context/runtime.ts';
-import { findBackupObstacle, getMaxRunningBackupWaitMs, getSpareMs, hasMetRunningJob } from '../backup-jobs/backup-job-gate.ts';
-import type { PendingTurn } from '../backup-jobs/backup-job-gate.ts';
+import {
+  describeLastingBackup,
+  findBackupObstacle,
+  getMaxRunningBackupWaitMs,
+  getSpareMs,
+  hasMetRunningJob,
+} from '../backup-jobs/backup-job-gate.ts';
+import type { BackupObstacle, PendingTurn } from '../backup-jobs/backup-job-gate.ts';
+import { toPauseReason } from '../../model/run/pause.ts';
+import { formatMachineRetryCommand } from '../turns/retry-command.ts';
 import { estimateMachineTurn } from '../time-budget/time-left.ts';
 import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';
@@ -26,6 +34,8 @@ export interface LockedGuest {
   readonly turn: MachinePlan;
   readonly guest: GuestFacts;
   readonly lock: string;
+  /** Set if the guest is not locked yet, and waits for this backup. */
+  readonly awaitedBackup?: BackupObstacle;
   readonly isInBackupJob: boolean;
   readonly isStale: boolean;
   readonly sinceMs: number;
@@ -39,15 +49,26 @@ function estimateTurnsMs(turns: readonly MachinePlan[]): number {
   return estimateMachineTurn(turns.flatMap(({ steps }) => steps)).reduce((sum, { ms }) => sum + ms, 0);
 }
 
-/** Reads the lock only if there is a sign of one. The steps of the turn wait for any other. */
-export async function findLockedGuest(turn: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<LockedGuest | undefined> {
+/**
+ * Reads the lock only if there is a sign of one. The steps of the turn wait for any other.
+ *
+ * @param backup - The backup that is in the turn's way, although the time for waiting is used up.
+ */
+export async function findLockedGuest(
+  turn: MachinePlan,
+  stage: MachinePatchStage,
+  context: RunContext,
+  backup?: BackupObstacle,
+): Promise<LockedGuest | undefined> {
   const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === turn.steps[0]?.guest?.vmid);
-  if (guest === undefined || (guest.lock === undefined && !hasMetRunningJob(context))) return undefined;
-  const lock = await stage.readForeignLock?.(guest, context);
-  if (lock === undefined) return undefined;
+  if (guest === undefined) return undefined;
+  const lock = guest.lock === undefined && !hasMetRunningJob(context) ? undefined : await stage.readForeignLock?.(guest, context);
+  const sinceMs = context.runtime.ports.clock.elapsed();
+  if (lock === undefined)
+    return backup && { turn, guest, lock: 'backup', awaitedBackup: backup, isInBackupJob: true, isStale: false, sinceMs };
   const isInBackupJob = lock === 'backup' && (await findBackupObstacle(toPendingTurn(turn, context), context))?.kind === 'running';
   const isStale = lock === guest.lock && (await isLockStale(turn.node, guest, context));
-  return { turn, guest, lock, isInBackupJob: isInBackupJob && !isStale, isStale, sinceMs: context.runtime.ports.clock.elapsed() };
+  return { turn, guest, lock, isInBackupJob: isInBackupJob && !isStale, isStale, sinceMs };
 }
 
 /** A script can hold a lock without a task, so a lock counts as stale only if an earlier run has had to skip the guest too. */
@@ -70,22 +91,35 @@ export function waitForAnyUnlock(
   context: RunContext,
 ): Promise<LockedGuest | undefined> {
   const { config, ports } = context.runtime;
-  const endsMs = locked.map(({ sinceMs, isInBackupJob, isStale }) => {
+  const endsMs = locked.map(({ sinceMs, isInBackupJob, isStale, awaitedBackup }) => {
+    if (awaitedBackup?.kind === 'unknown') return sinceMs;
     if (isStale) return sinceMs + staleLockWaitMs;
     return sinceMs + (isInBackupJob ? getMaxRunningBackupWaitMs(config) : minutesToMs(config.deadlines.drain));
   });
   // The machines of later stages need their time too.
   const remaining = (context.state().plan?.machines ?? []).filter(({ node }) => !isMachineFinishedOrSkipped(node, context));
   const timeoutMs = Math.max(0, Math.min(Math.max(...endsMs) - ports.clock.elapsed(), getSpareMs(estimateTurnsMs(remaining), context)));
+  const readObstacle = ({ turn, guest, awaitedBackup }: LockedGuest) =>
+    awaitedBackup === undefined
+      ? stage.readForeignLock?.(guest, context)
+      : findBackupObstacle(toPendingTurn(turn, context), context, 30_000);
   const poll = async (): Promise<PollResult<LockedGuest | undefined>> => {
-    for (const one of locked) if ((await stage.readForeignLock?.(one.guest, context)) === undefined) return { value: one };
-    return { waitingFor: `the task that has locked the guest (${locked[0]?.lock ?? ''})`, onTimeout: () => undefined };
+    for (const one of locked) if ((await readObstacle(one)) === undefined) return { value: one };
+    const waitingFor =
+      locked[0]?.awaitedBackup === undefined ? `the task that has locked the guest (${locked[0]?.lock ?? ''})` : 'a backup to end';
+    return { waitingFor, onTimeout: () => undefined };
   };
-  const notice = { subject: locked[0]?.turn.node ?? '', afterMs: 60_000, cleared: 'a lock has ended, and the run continues' };
+  const cleared = `${locked[0]?.awaitedBackup === undefined ? 'a lock' : 'the backup'} has ended, and the run continues`;
+  const notice = { subject: locked[0]?.turn.node ?? '', afterMs: 60_000, cleared };
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 60_000, notice, poll }, betweenMachines(context));
 }
 
-export function describeLastingLock({ guest, lock, isInBackupJob }: LockedGuest): Cause {
+export function describeLastingLock({ turn, guest, lock, isInBackupJob, awaitedBackup }: LockedGuest, context: RunContext): Cause {
+  if (awaitedBackup !== undefined) {
+    const retry = formatMachineRetryCommand(turn.node, context.state());
+    const { headline, evidence, advice } = toPauseReason(describeLastingBackup(turn.node, awaitedBackup), retry);
+    return { code: 'guest.locked', headline, evidence, advice };
+  }
   if (isInBackupJob)
     return { code: 'guest.locked', headline: 'its backup lasted longer than the run could wait', advice: moveScheduleAdvice };
   const unlock = formatUnlockCommand(guest);

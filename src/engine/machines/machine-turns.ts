@@ -17,13 +17,12 @@ import { listRestartNotesOfTurn, planRestartAfterUpgrade } from './late-restart.
 import { findPastRestart } from './past-restart.ts';
 import { getPlannedSettings } from '../context/planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
-import { endSkippedTurn, executeTurnStep, skipDeletedGuests } from './skipped-turns.ts';
+import { executeTurnStep, skipDeletedGuests, skipUnchangedTurn } from './skipped-turns.ts';
 import { endSuccessfulTurn, executeUndoSteps, hasMachineUndoStarted, isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import {
   getStepStatus,
   hasMachineChanged,
   isRestartStep,
-  isStepOfKind,
   isUpgradeStep,
   isUnverifiedSinceSnapshot,
   mustFinishBeforePause,
@@ -46,7 +45,7 @@ import { endRejectionsOfVerifiedGuest } from './end-rejections.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listTurnUpdates } from '../turns/turn-updates.ts';
 import { RestartQueue } from './restart-queue.ts';
 import { describeLastingLock, findLockedGuest, toPendingTurn, waitForAnyUnlock, type LockedGuest } from './locked-guests.ts';
-import { readBackupWaitLimitMs, waitForBackupJobs } from '../backup-jobs/backup-job-gate.ts';
+import { findBackupObstacle, getBackupWaitLimitMs, waitForBackupJobs, type BackupObstacle } from '../backup-jobs/backup-job-gate.ts';
 import { catchTransientError } from '../errors/transient-errors.ts';
 import { assertTurnMayBegin } from '../turn-permission/turn-permission.ts';
 import { prefixCause, toNoteFields, type Cause } from '../../model/run/cause.ts';
@@ -99,8 +98,10 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
     const unlocked = machinePlans.filter((machinePlan) => !locked.has(machinePlan));
     const found = errors.length > 0 ? undefined : pickNextMachine(unlocked, phase, [...running.keys()], max, listCounted(), context);
     const runningCount = running.size;
-    if (found !== undefined && (await yieldToBackupJobs(found, running, context))) continue;
-    const lockedGuest = found === undefined || hasTurnBegun(found.node, context) ? undefined : await findLockedGuest(found, stage, context);
+    const backup = found === undefined ? undefined : await yieldToBackupJobs(found, running, context);
+    if (backup === 'waited') continue;
+    const lockedGuest =
+      found === undefined || hasTurnBegun(found.node, context) ? undefined : await findLockedGuest(found, stage, context, backup);
     if (lockedGuest !== undefined) locked.set(lockedGuest.turn, lockedGuest);
     const mustWait =
       found !== undefined && lockedGuest === undefined && (await mustWaitForOthers(found, stage, [...running.keys()], context));
@@ -134,24 +135,27 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
 /**
  * Lets the owner's backup jobs go before a guest's turn. The turns in progress end first, so that a request during the wait finds none.
  *
- * @returns True if the next machine must be chosen again, because time has passed or another turn has ended.
+ * @returns `waited` if the next machine must be chosen again, because time has passed or another turn has ended. Otherwise it returns the
+ * backup that is still in the way, if any.
  */
 async function yieldToBackupJobs(
   next: MachinePlan,
   running: ReadonlyMap<MachinePlan, Promise<void>>,
   context: RunContext,
-): Promise<boolean> {
-  if (hasTurnBegun(next.node, context)) return false;
+): Promise<'waited' | BackupObstacle | undefined> {
+  if (hasTurnBegun(next.node, context)) return undefined;
   const others = [...running.values()];
   const turn = toPendingTurn(next, context);
-  const limitMs = await readBackupWaitLimitMs(turn, context);
-  if (limitMs === 0) return false;
+  const obstacle = await findBackupObstacle(turn, context);
+  const limitMs = obstacle === undefined ? 0 : getBackupWaitLimitMs(obstacle, turn, context);
+  // A person's rollback is urgent, and still waits for a backup of the guest itself.
+  if (limitMs === 0) return context.state().guestRollback === undefined ? obstacle : undefined;
   if (others.length > 0) await Promise.race(others);
   else {
     await waitForBackupJobs(turn, limitMs, betweenMachines(context));
     await refreshAfterWait(context);
   }
-  return true;
+  return 'waited';
 }
 
 /** If the stage cannot tell, the turn waits, and its own steps report the cause. */
@@ -176,7 +180,7 @@ async function releaseOrSkipLockedGuests(
 ): Promise<void> {
   const free = await waitForAnyUnlock([...locked.values()], stage, context);
   if (free === undefined) {
-    for (const guest of locked.values()) await skipMachine(guest.turn, describeLastingLock(guest), { failed: true }, context);
+    for (const guest of locked.values()) await skipMachine(guest.turn, describeLastingLock(guest, context), { failed: true }, context);
     locked.clear();
   } else locked.delete(free.turn);
   await refreshAfterWait(context);
@@ -432,7 +436,6 @@ async function avoidSuspectUpdate(step: MachineStep, context: RunContext): Promi
   }
   const cause = hasMachineChanged(node, state) ? undefined : findSuspectUpdateCause(turn, records, state);
   if (cause === undefined) return false;
-  for (const drop of rest.filter((one) => isStepOfKind(one, 'drop-snapshot'))) await executeTurnStep(drop, context);
-  if (!isMachineFinishedOrSkipped(node, context)) await endSkippedTurn(step, prefixCause('not updated, because ', cause), context);
+  await skipUnchangedTurn(step, cause, context);
   return true;
 }

@@ -11,13 +11,27 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { readRecordsBeforeRun } from '../records/record-store.ts';
 import { findSuspectRestartRisk } from './suspect-turns.ts';
 
+declare module '../context/per-run-state.ts' {
+  interface PerRunState {
+    /** Why each restart was left out after its wait had run out, by the machine's title. */
+    withheldRestarts?: Map<string, Finding>;
+  }
+}
+
 /** An upgrade may restart the guest agent or sshd. */
 const retryAfterMs = 20_000;
 
 /** Includes what this run has learned from other machines, which is asked only right before a restart. */
 export async function readRestartRisks(turn: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<readonly Finding[]> {
   const risks = await readRisksOfStage(turn, stage, context);
-  return risks.concat(findSuspectRestartRisk(turn, await readRecordsBeforeRun(context), context.state()) ?? []);
+  return risks.concat(
+    context.perRun.withheldRestarts?.get(turn.node) ?? [],
+    findSuspectRestartRisk(turn, await readRecordsBeforeRun(context), context.state()) ?? [],
+  );
+}
+
+export function withholdRestart(reason: Finding, { perRun }: RunContext): void {
+  (perRun.withheldRestarts ??= new Map<string, Finding>()).set(reason.subject, reason);
 }
 
 async function readRisksOfStage(

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { AcceptableFinding, AcceptedFinding, FindingKey } from '../../model/run/acceptance.ts';
 import type { Finding } from '../../model/run/finding.ts';
+import { parseInterruptionId } from '../../model/run/interruption.ts';
 import type { RunTrigger } from './admission.ts';
 import { rich } from '../../model/text/rich-text.ts';
 
@@ -121,7 +122,7 @@ export function decideAcceptances({ trigger, reported, acceptedIds, by, atMs }: 
   readonly unmatched: readonly string[];
 } {
   const requested = [...new Set(listRequestedAcceptances(trigger))].filter((id) => !acceptedIds.includes(id));
-  const findReported = (id: string) => reported.find((finding) => finding.id === id);
+  const findReported = (id: string) => reported.find((finding) => finding.id === id) ?? parseInterruptionId(id);
   return {
     granted: requested.flatMap((id) => findReported(id) ?? []).map((finding) => ({ ...finding, ...omitUndefined({ by }), atMs })),
     unmatched: requested.filter((id) => findReported(id) === undefined),

@@ -107,10 +107,10 @@ export type BackupConflict =
 export function findBackupConflict(scope: TurnScope, turnMs: number, activity: BackupActivity): BackupConflict | undefined {
   const { nowMs, runningTasks, busyAtMs } = activity;
   const jobs = activity.jobs.filter((job) => isJobAffected(job, scope));
-  // A task does not name its job, and names its guest only if it has just one.
+  // A task does not name its job, and names its guest only if it has just one. It may have been started by hand.
   const running = runningTasks.find(({ type, node, id }) => {
     const guests = scope.guests.filter((guest) => guest.node === node && (id === '' || id === `${guest.vmid}`));
-    return type === 'vzdump' && (node === scope.backupNode || jobs.some((job) => isJobAffected(job, { ...scope, guests })));
+    return type === 'vzdump' && (node === scope.backupNode || guests.length > 0 || jobs.some((job) => losesStorage(job, scope)));
   });
   if (running !== undefined) return { kind: 'running', node: running.node };
   const due = jobs.flatMap((job) => {

@@ -2,6 +2,8 @@
 import { formatShortList, pluralize } from '../../model/text/format.ts';
 import type { CephStopSafety } from '../../model/cluster/ceph.ts';
 import type { QueryResult } from '../../model/query-result.ts';
+import { getInterruptionId } from '../../model/run/interruption.ts';
+import { describeWriters, type ShareWriter } from './file-servers.ts';
 import { formatNodeConnections, type NodeConnection } from './routers.ts';
 import { describeUnidentifiedStorage, suggestNamingStorageServer, type UnidentifiedStorage } from '../storage/unidentified-storages.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
@@ -34,6 +36,13 @@ type ProvidedService =
   | { readonly kind: 'scheduled-job'; readonly job: string }
   /** `writers` names the clients that have a file open for writing. */
   | { readonly kind: 'file-server'; readonly writers: readonly string[] }
+  /** The guest with the title `server` serves files. `isOverdue` means that the run cannot wait for its writers any longer. */
+  | {
+      readonly kind: 'transfers';
+      readonly server: string;
+      readonly writers: QueryResult<readonly ShareWriter[]>;
+      readonly isOverdue: boolean;
+    }
   /** The machine is a backup or file server. `activities` describes the tasks and clients that are using it. */
   | { readonly kind: 'clients'; readonly activities: readonly string[] }
   /** The machine is a server that is about to be rolled back, which would discard what these clients write, even after they have finished. */
@@ -49,11 +58,13 @@ export interface MachineDowntimeBlocker {
   readonly fix: RichText;
   /** True if the problem may clear by itself, so that waiting makes sense. */
   readonly transient: boolean;
+  /** The value for `--accept` with which a person can override the problem. */
+  readonly acceptanceId?: string;
 }
 
 export type MachineDowntimeVerdict =
   | { readonly kind: 'proceed' }
-  | { readonly kind: 'wait' | 'refuse'; readonly why: string; readonly fix: RichText };
+  | { readonly kind: 'wait' | 'refuse'; readonly why: string; readonly fix: RichText; readonly acceptanceIds?: readonly string[] };
 
 /** Decides whether the machine may go down. If a dependency could not be read, the verdict is never `proceed`. */
 export function assessMachineDowntime(dependencies: readonly QueryResult<MachineDependency>[]): MachineDowntimeVerdict {
@@ -72,7 +83,9 @@ export function assessMachineDowntime(dependencies: readonly QueryResult<Machine
     ];
   });
   if (objections.length === 0) return { kind: 'proceed' };
+  const acceptanceIds = objections.flatMap(({ acceptanceId }) => acceptanceId ?? []);
   return {
+    ...(acceptanceIds.length === objections.length ? { acceptanceIds } : {}),
     kind: objections.every(({ transient }) => transient) ? 'wait' : 'refuse',
     why: objections.map(({ why }) => why).join('; '),
     fix: joinText(
@@ -151,6 +164,12 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       if (dependency.writers.length === 0) return [];
       const why = `files on it are open for writing, by ${formatShortList([...new Set(dependency.writers)])}`;
       return [{ why, fix: 'wait until those files are closed', transient: true }];
+    }
+    case 'transfers': {
+      const why = describeWriters(dependency.writers);
+      if (why === undefined) return [];
+      const acceptanceId = getInterruptionId(dependency.server, 'clients');
+      return [{ why, fix: 'wait until its clients have finished', transient: !dependency.isOverdue, acceptanceId }];
     }
     case 'clients': {
       if (dependency.activities.length === 0) return [];

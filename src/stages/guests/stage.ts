@@ -14,7 +14,8 @@ import { cmd } from '../../model/text/rich-text.ts';
 const common = createOsPatchingHandlers();
 const steps = {
   ...common,
-  // The first wait comes before the snapshot, so that a rollback keeps what the writers have finished.
+  // The first wait comes before the backup or snapshot, so that a rollback keeps what the writers have finished.
+  vzdump: withWriterWait(common.vzdump),
   snapshot: withWriterWait(common.snapshot),
   ...mapPackageSteps('upgrade', (_manager, step) => withWriterWait(withStorageConsumerCheck(common[step]))),
   'update-app': withWriterWait(withStorageConsumerCheck(common['update-app'])),

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   findBackupObstacle,
+  getBackupWaitLimitMs,
   getMaxRunningBackupWaitMs,
   hasMetRunningJob,
-  readBackupWaitLimitMs,
   waitForBackupJobs,
   type PendingTurn,
 } from '../../../src/engine/backup-jobs/backup-job-gate.ts';
@@ -18,7 +18,8 @@ async function findKind({ context }: BackupSite, scope = turn.scope): Promise<st
 }
 
 async function readLimitMinutes({ context }: BackupSite): Promise<number> {
-  return Math.round((await readBackupWaitLimitMs(turn, context)) / 60_000);
+  const obstacle = await findBackupObstacle(turn, context);
+  return obstacle === undefined ? 0 : Math.round(getBackupWaitLimitMs(obstacle, turn, context) / 60_000);
 }
 
 for (const [minutes, expected] of [
@@ -82,4 +83,13 @@ test('waits for half of the spare time, and only if the job starts within it', a
 
 test("a machine's own backup may take four times as long as a drain", () => {
   assert.equal(getMaxRunningBackupWaitMs(config({ deadlines: { drain: 30 } })), 7_200_000);
+});
+
+test('a backup that no job explains holds back the guests of its node', async () => {
+  const site = (await BackupSite.create({ lacksJobs: true })).runJob(30);
+  await site.clock.pass(360_000);
+  assert.deepEqual(
+    [await findKind(site), await findKind(site, { guests: [{ vmid: 201, node: 'pve2' }], storages: [] })],
+    ['running', undefined],
+  );
 });

@@ -21,12 +21,15 @@ config: { guests: { patch: { dns: true } }, time_zone: UTC, ${config} }
 ${rest}`);
 }
 
-function rebootNode(job: string, { time = '5m', config = '', rest = '' } = {}): Promise<string> {
+function rebootNode(
+  job: string,
+  { time = '5m', config = '', rest = '', expect = '{ run: finished, nodes: { pve1: { reboots: 1 } } }' } = {},
+): Promise<string> {
   return run(`world: lone-node
 guests: { 101: { backup-time: ${time} } }
 backup-jobs: [{ storage: nas, ${job} }]
 config: { guests: { policy: shutdown }, time_zone: UTC, ${config} }
-expect: { run: finished, nodes: { pve1: { reboots: 1 } } }
+expect: ${expect}
 ${rest}`);
 }
 
@@ -48,13 +51,14 @@ for (const job of ['after: 30m', 'after: 1m, exclude: [120]', 'after: 1m, vmids:
     assert.doesNotMatch(await patchGuest(job), /waiting up to/);
   });
 
-test('patches a guest after two hours if the job runs all night', async () => {
-  assert.match(await patchGuest('after: 1m', { time: '9h' }), /T\+02:0\d:.*ct 120 \(dns\): done, 1 package/);
+test('patches a guest only after a job that runs all night', async () => {
+  assert.match(await patchGuest('after: 1m', { time: '9h' }), backupBeforeTurn);
 });
 
-test('leaves half of the window for patching', async () => {
+test('postpones a guest whose job outlasts the window', async () => {
   const log = await patchGuest('after: 1m', { time: '9h', config: "windows: ['sun 04:00-05:00']" });
-  assert.match(log, /T\+00:2\d:.*ct 120 \(dns\): done, 1 package/);
+  assert.match(log, /not started, because a backup lasts longer than the run can wait.*proxroll run 120 --accept 120\/backup-jobs/);
+  assert.doesNotMatch(log, /look: started/);
 });
 
 test('obeys a pause during the wait', async () => {
@@ -62,10 +66,13 @@ test('obeys a pause during the wait', async () => {
   assert.doesNotMatch(log, /look: started/);
 });
 
-test('waits two minutes for jobs that cannot be read', async () => {
+test('postpones a guest after two minutes if the jobs cannot be read', async () => {
   const rest =
     "do: [{ when: start, call: fails, host: pve1, command: 'pvesh get /cluster/backup', as: no-answer, times: 99 }]\nexpect: { run: finished }";
-  assert.match(await patchGuest('after: 9h', { rest }), /waiting up to 2 min for the backup jobs to be readable.*done, 1 package/s);
+  assert.match(
+    await patchGuest('after: 9h', { rest }),
+    /waiting up to 2 min for the backup jobs to be readable.*not started, because the backup jobs cannot be read/s,
+  );
 });
 
 test('reboots a node after a job that the reboot would skip', async () => {
@@ -77,15 +84,17 @@ test('asks again before a reboot that was delayed', async () => {
   assert.match(await rebootNode('after: 59m', { rest }), /upgrade: done.*ct 120 +backup to nas ends.*reboot: started/s);
 });
 
-test('warns if it cannot wait for a job that the reboot skips', async () => {
-  const log = await rebootNode('after: 2m', { config: 'deadlines: { drain: 1 }' });
-  assert.match(log, /its reboot may skip the backup job "04:02" to nas.*misses the start of its backup job/s);
+test('does not reboot if it cannot wait for a job that the reboot would skip', async () => {
+  const log = await rebootNode('after: 2m', {
+    config: 'deadlines: { drain: 1 }',
+    expect: '{ run: paused, nodes: { pve1: { reboots: 0 } } }',
+  });
+  assert.match(log, /the backup job "04:02" to nas.*proxroll resume --accept pve1\/backup-jobs/);
 });
 
-test('gives up only one window for a job that fills each', async () => {
-  const rest = 'do: [{ when: +121m after start, person: resumes }]';
-  const log = await rebootNode('after: 14m, every: 2h', { time: '30m', config: "windows: ['sun 04:00-05:10', 'sun 06:00-07:10']", rest });
-  assert.equal(log.match(/run paused/gi)?.length, 1);
+test('reboots despite the job once a person has accepted that', async () => {
+  const rest = 'do: [{ when: +10s after run paused, person: accepts, findings: [pve1/backup-jobs] }]';
+  assert.match(await rebootNode('after: 2m', { config: 'deadlines: { drain: 1 }', rest }), /misses the start of its backup job/);
 });
 
 test('moves no guest while a job is due', async () => {

@@ -29,10 +29,11 @@ async function readStatus({ program }: NightlySite): Promise<string> {
   return (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
 }
 
-test('a backup that fills the window costs only its guest, and is reported once', async () => {
+test('a backup that fills the window postpones the guests of its job, and is reported once', async () => {
   const site = await createSite(3.2, window);
   await site.passNights();
-  assert.deepEqual(listPatched(site), [111]);
+  assert.deepEqual(listPatched(site), []);
+  assert.match(await readStatus(site), /Open problem of ct 111 \(wiki\): not patched.*a backup lasts longer.* --accept 111\/backup-jobs/);
   assert.match(
     await readStatus(site),
     /Open problem of ct 110 \(files\): not patched.*its backup lasted longer.*move either the backup job/,

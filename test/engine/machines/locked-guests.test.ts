@@ -128,12 +128,14 @@ test('returns the first guest that becomes free', async () => {
   assert.deepEqual([free?.guest.vmid, site.elapsedMinutes], [102, 3]);
 });
 
-test('advises an unlock only outside a backup job', () => {
-  assert.match(String(formatCause(describeLastingLock(locked))), /on pve1: qm unlock 101$/);
-  assert.doesNotMatch(String(formatCause(describeLastingLock({ ...locked, isInBackupJob: true }))), /unlock/);
+test('advises an unlock only outside a backup job', async () => {
+  const { context } = await BackupSite.create();
+  assert.match(String(formatCause(describeLastingLock(locked, context))), /on pve1: qm unlock 101$/);
+  assert.doesNotMatch(String(formatCause(describeLastingLock({ ...locked, isInBackupJob: true }, context))), /unlock/);
 });
 
-test('a lasting lock has the same code inside and outside a backup job', () => {
-  const codes = [false, true].map((isInBackupJob) => describeLastingLock({ ...locked, isInBackupJob }).code);
+test('a lasting lock has the same code inside and outside a backup job', async () => {
+  const { context } = await BackupSite.create();
+  const codes = [false, true].map((isInBackupJob) => describeLastingLock({ ...locked, isInBackupJob }, context).code);
   assert.deepEqual(codes, ['guest.locked', 'guest.locked']);
 });

@@ -75,29 +75,19 @@ test('does not go ahead if the process is stopped during the wait', async () => 
   await assert.rejects(wait(turn), { name: 'ProcessStoppedError' });
 });
 
-for (const [name, packages, expected] of [
-  ['restart', undefined, ['restart SMB', 'restart NFS']],
-  ['update-app', undefined, ['update SMB', 'update NFS']],
-  ['upgrade', ['nano', 'samba'], ['update SMB']],
-  ['upgrade', ['nfs-kernel-server'], ['update NFS']],
-  ['upgrade', ['nfs-utils'], ['update NFS']],
-  ['upgrade', ['nfs-ganesha'], ['update NFS']],
-  ['upgrade', ['nano'], []],
-  ['snapshot', ['samba'], []],
+for (const [name, packages, isPostponed] of [
+  ['restart', undefined, true],
+  ['update-app', undefined, true],
+  ['upgrade', ['nano', 'samba'], true],
+  ['upgrade', ['nfs-kernel-server'], false],
+  ['upgrade', ['nano'], false],
 ] as const)
-  test(`the step ${name}${packages === undefined ? '' : ` with ${packages.join(' and ')}`} warns of: ${expected.join(', ') || 'nothing'}`, async () => {
-    const turn = await GuestTurn.create({ kind: 'lxc' });
-    const { harness } = turn;
+  test(`an endless SMB writer ${isPostponed ? 'postpones' : 'only delays'} the step ${name} ${packages?.join(' and ') ?? ''}`, async () => {
+    const turn = await createServer(Infinity);
     const step = { ...turn.buildStep(name), ...(packages && { set: packageSet(...packages) }) };
-    const writers = { smb: [{ client: 'ada', file: '/srv/film.mkv' }], nfs: { clients: ['192.0.2.7'], isMeasured: true } };
-    harness.context.perRun.lastWriters = new Map([[step.node, writers]]);
-    let warnings: readonly string[] | undefined;
-    const run = (): Promise<void> => {
-      warnings = harness.listEvents('warned').map(({ headline }) => headline.replace(/^its (\w+) .* over (SMB|NFS).*/, '$1 $2'));
-      return Promise.resolve();
-    };
-    await harness.drive(withWriterWait({ ...plain, run }).run(step, {}, harness.context));
-    assert.deepEqual(warnings, expected);
+    const waiting = turn.harness.drive(Promise.resolve(withWriterWait(plain).waitUntilReady?.(step, turn.harness.context)));
+    if (isPostponed) await assert.rejects(waiting, /somebody is writing to \/srv\/film.mkv.* --accept \d+\/clients/);
+    else assert.equal(await waiting, true);
   });
 
 test('a client that is writing over NFS stands in the way of a rollback', async () => {

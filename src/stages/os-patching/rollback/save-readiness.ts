@@ -2,12 +2,19 @@
  * A node runs one backup at a time. So a guest whose state only a backup can save waits for the others while it is still running: before
  * an update that may be rolled back, and again before the rollback shuts it down.
  */
-import { readBackupWaitLimitMs, waitForBackupJobs } from '../../../engine/backup-jobs/backup-job-gate.ts';
+import {
+  describeLastingBackup,
+  findBackupObstacle,
+  getBackupWaitLimitMs,
+  waitForBackupJobs,
+  type PendingTurn,
+} from '../../../engine/backup-jobs/backup-job-gate.ts';
 import { getPlannedSettings } from '../../../engine/context/planned-settings.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { toPendingTurn } from '../../../engine/machines/locked-guests.ts';
+import { StepPostponedError } from '../../../engine/machines/skipped-turns.ts';
 import { ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
@@ -46,7 +53,7 @@ function withWait(handler: MachineStepHandler, wait: GuestWait): MachineStepHand
   };
 }
 
-/** The wait shares its time with the run's other waits for backup jobs. When that is used up, the update goes ahead. */
+/** The wait shares its time with the run's other waits for backup jobs. When that is used up, the update is postponed. */
 export function withSaveReadinessBeforeUpdate(snapshot: MachineStepHandler): MachineStepHandler {
   return withWait(snapshot, async (step, guest, context) => {
     const [plan, settings] = [findMachinePlan(step.node, context.state()), getPlannedSettings(step, context)];
@@ -56,10 +63,22 @@ export function withSaveReadinessBeforeUpdate(snapshot: MachineStepHandler): Mac
     // A job for any guest of the node would be in the way.
     const guests = valueOrDefault(context.getClusterState().guests, []).filter(({ node }) => node === guest.node);
     const turn = { ...pending, scope: { guests, storages: [], backupNode: guest.node } };
-    const limitMs = await readBackupWaitLimitMs(turn, context);
-    if (limitMs > 0) await waitForBackupJobs(turn, limitMs, context);
-    return limitMs > 0;
+    return waitOrPostpone(step, turn, context);
   });
+}
+
+async function waitOrPostpone(step: MachineStep, turn: PendingTurn, context: RunContext): Promise<boolean> {
+  const obstacle = await findBackupObstacle(turn, context);
+  if (obstacle === undefined) return false;
+  const limitMs = getBackupWaitLimitMs(obstacle, turn, context);
+  if (limitMs === 0) {
+    // A snapshot that may already exist is finished, so that the turn's end deletes it.
+    if (context.state().steps.get(step.id)?.status === 'in-flight') return false;
+    throw new StepPostponedError('check.blocked', describeLastingBackup(step.node, obstacle));
+  }
+  await waitForBackupJobs(turn, limitMs, context);
+  await waitOrPostpone(step, turn, context);
+  return true;
 }
 
 /** A person's rollback is refused if the wait times out. `decideSave` judges an automatic one. */

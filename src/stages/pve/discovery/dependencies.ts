@@ -21,13 +21,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guest-policies/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
-import {
-  isServerRestartedByDrain,
-  readAwaitedWriters,
-  readBackupServerTasks,
-  readFileServerDependencies,
-  readImminentJobs,
-} from './backups/backup-servers.ts';
+import { isServerRestartedByDrain, readBackupServerTasks, readFileServerDependencies, readImminentJobs } from './backups/backup-servers.ts';
 import { listHaServices } from './guests/ha-settled.ts';
 import { isGuestUp, readNodeBootState, withStartedGuests } from './guests/live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
@@ -36,7 +30,7 @@ import { listGuestsDisruptedByStep } from '../../../gates/disruption/disrupted-m
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { readNameServerDependencies, type InterruptionCircumstances } from './network/name-server-activity.ts';
 import { findShareProtocols } from '../../../gates/disruption/file-servers.ts';
-import { warnOfCutTransfers } from './storage/share-writers.ts';
+import { readWriterDependencies } from './storage/file-server-guests.ts';
 import type { Config } from '../../../config/schema.ts';
 
 type Dependencies = readonly QueryResult<MachineDependency>[];
@@ -145,7 +139,7 @@ export async function assessGuestRestart(
   circumstances: InterruptionCircumstances = {},
 ): Promise<MachineDowntimeVerdict> {
   if (!evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
-  const writers = await readAwaitedWriters(guest, cluster, context);
+  const writers = await readWriterDependencies(guest, cluster, context, { isUrgent: true });
   return assessMachineDowntime([...writers, ...(await readGuestDependencies(guest, cluster, circumstances, context))]);
 }
 
@@ -171,24 +165,12 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
   };
   for (const guest of affected) {
     const found = [
-      ...(await readAwaitedWriters(guest, cluster, context)),
+      ...(await readWriterDependencies(guest, cluster, context, { isUrgent: false })),
       ...(await readGuestDependencies(guest, cluster, circumstances, context)),
     ];
     dependencies.push(...found.map((one) => nameProvider(one, guest)));
   }
-  (context.perRun.titlesRestartedByHa ??= new Map()).set(step.id, affected.map(formatGuestTitle));
   return dependencies;
-}
-
-declare module '../../../engine/context/per-run-state.ts' {
-  interface PerRunState {
-    /** The guests that each maintenance step would have restarted when its dependencies were last read, by the step's id. */
-    titlesRestartedByHa?: Map<string, readonly string[]>;
-  }
-}
-
-export async function warnOfTransfersCutByHa({ id }: Step, context: RunContext): Promise<void> {
-  for (const title of context.perRun.titlesRestartedByHa?.get(id) ?? []) await warnOfCutTransfers(title, 'move', context);
 }
 
 function listGuestsRestartedByHa(step: Step, cluster: ClusterState, context: RunContext): readonly GuestFacts[] {

@@ -22,7 +22,6 @@ import { refreshClusterState } from '../discovery/refresh.ts';
 import { chooseMigrationTarget } from '../placement/eligible-targets.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disruption/disrupted-machines.ts';
 import { servesBackupsOrFiles } from '../discovery/dependencies.ts';
-import { warnOfCutTransfers } from '../discovery/storage/share-writers.ts';
 import { findGuestChange } from '../guest-decisions/guest-state.ts';
 import { findPlannedTargetNode } from '../guest-decisions/reserved-capacity.ts';
 import { chooseEvacuationMethod } from '../../../model/guest-policies/evacuation-method.ts';
@@ -173,7 +172,6 @@ async function moveAhead(
   if ((context.runtime.config.return_guests || hasHaFailback(guest, cluster)) && findGuestChange(context.state(), vmid) === undefined)
     await context.record({ type: 'change.made', change: { kind: 'ha-moved', vmid, guest: kind, title, home: step.node } });
   (context.perRun.movesAheadOfHaMaintenance ??= []).push({ vmid, home: step.node });
-  if (kind === 'lxc') await warnOfCutTransfers(title, 'move', context);
   await requestHaServiceMigration(getLocalShell(context), getHaServiceId(guest), target);
   const poll = async (): Promise<PollResult<boolean>> =>
     hasBegunToLeave(guest, (await refreshClusterState(context)).cluster)

@@ -26,9 +26,7 @@ import { getAttempts, getGuestLogName, type GuestRef } from '../guest-decisions/
 import { prefetchDrainPreconditions } from './drain-prefetch.ts';
 import { getOperationWatch } from './operation-watch.ts';
 import { discardObservation, forgetFacts, saveGuestLog, type Round } from './session.ts';
-import { valueOrDefault } from '../../../model/query-result.ts';
 import { announceReboot } from './announce-reboot.ts';
-import { warnOfCutTransfers } from '../discovery/storage/share-writers.ts';
 
 /** How long a guest gets to shut down. A guest that takes longer is never killed. */
 const defaultShutdownTimeoutS = 180;
@@ -65,7 +63,6 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
       facts.delete(getFactKey('status', action.guest));
       return void (await runCommandOrThrow(getHostShell(context, action.guest.node), guestUnlockCommand(action.guest)));
     case 'request-ha-move':
-      await warnOfTransfersCutByMove(action.guest, context);
       noteHaMoveRequest(action.guest.vmid, context);
       return requestHaServiceMigration(getLocalShell(context), getHaServiceId(action.guest), action.to);
     case 'request-ha-state':
@@ -108,8 +105,6 @@ async function startGuestOperation(guest: GuestFacts, how: GuestOperation, to: s
   const { vmid, kind, node: from } = guest;
   const memory = guest.memoryBytes.known ? { memoryBytes: guest.memoryBytes.value } : {};
   const status = guest.status.known ? { paused: guest.status.value.kind === 'paused' } : {};
-  if (how === 'shutdown' || how === 'halt' || how === 'restart-migration')
-    await warnOfCutTransfers(formatGuestTitle(guest), 'shutdown', context);
   await context.record({ type: 'guest.leaving', vmid, kind, title: formatGuestTitle(guest), from, to, how, ...memory, ...status });
   const move = listMovesOfGuest(context.state(), vmid).at(-1);
   if (move === undefined) throw new Error(`internal error: the operation on guest ${vmid} was just journaled, but is missing`);
@@ -138,11 +133,4 @@ function buildOperationArgv(guest: GuestFacts, how: GuestOperation, to: string):
 function buildJobArgv(guest: GuestRef, command: 'shutdown' | 'start' | 'restart'): Argv {
   if (command === 'start') return guestStartArgv(guest);
   return command === 'shutdown' ? guestShutdownArgv(guest, defaultShutdownTimeoutS) : guestRestartArgv(guest, defaultShutdownTimeoutS);
-}
-
-/** HA restarts a container to move it, whereas a VM keeps running. */
-async function warnOfTransfersCutByMove({ vmid, kind }: GuestRef, context: RunContext): Promise<void> {
-  if (kind !== 'lxc') return;
-  const guest = valueOrDefault(context.getClusterState().guests, []).find((one) => one.vmid === vmid);
-  if (guest !== undefined) await warnOfCutTransfers(formatGuestTitle(guest), 'move', context);
 }

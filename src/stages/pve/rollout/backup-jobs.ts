@@ -1,15 +1,16 @@
 /** Lets the owner's backup jobs go before a node's turn, and again before its reboot, which may come much later or unplanned. */
-import { includesWindowWait } from '../../../engine/journal/run-state.ts';
 import { betweenMachines } from '../../../engine/requests/control-requests.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { areGuestsDownForNode } from '../../../engine/disruptions/alert-gate.ts';
 import {
+  describeLastingBackup,
   findBackupObstacle,
+  getBackupWaitLimitMs,
   getMaxRunningBackupWaitMs,
   getSpareMs,
   hasMetRunningJob,
-  readBackupWaitLimitMs,
   waitForBackupJobs,
+  type BackupObstacle,
   type PendingTurn,
 } from '../../../engine/backup-jobs/backup-job-gate.ts';
 import { getNodeTurnScope, getRebootScope } from '../../../gates/backups/backup-jobs.ts';
@@ -19,8 +20,10 @@ import { readNodeTurnEstimateMs } from './time-budget.ts';
 import { createNextWindowPause } from '../../../engine/time-budget/time-left.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { isNodeLeftAlone } from '../../../model/run/node-limit.ts';
+import { findNodeLimit, isDrainSkipped, isNodeLeftAlone } from '../../../model/run/node-limit.ts';
 import { createBlockedPause } from '../steps/blocked-pause.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { describeInterruption } from '../../../model/run/interruption.ts';
 import { getPurpose } from '../../../model/run/run-spec.ts';
 
 /** The usual time from the shutdown of a node's guests until its scheduler runs again. */
@@ -65,24 +68,29 @@ export async function waitForJobOnNode(node: string, context: RunContext): Promi
   await waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 30_000, maxPollMs: 120_000, notice, poll }, betweenMachines(context));
 }
 
-/** Returns true if it has waited. */
+/**
+ * Returns true if it has waited.
+ *
+ * @throws PauseError if a job is in the way for longer than the run can wait.
+ */
 export async function yieldTurnToBackupJobs(node: string, context: RunContext): Promise<boolean> {
   const cluster = context.getClusterState();
   const nodePlan = context.state().plan?.nodePlans.find((turn) => turn.node === node);
-  if (cluster.mayHaveBackupJobs !== true || nodePlan === undefined) return false;
+  if (cluster.mayHaveBackupJobs !== true || nodePlan === undefined || isDrainSkipped(findNodeLimit(context.state(), node))) return false;
   const estimateMs = Math.max(2 * rebootMs, await readNodeTurnEstimateMs(node, context));
-  return waitIfAllowed(
-    { machine: node, scope: getNodeTurnScope(nodePlan, cluster, context.runtime.config), estimateMs },
-    betweenMachines(context),
-  );
+  const turn = { machine: node, scope: getNodeTurnScope(nodePlan, cluster, context.runtime.config), estimateMs };
+  const obstacle = isUrgent(node, context) ? undefined : await findBackupObstacle(turn, context);
+  if (obstacle !== undefined) await waitOrPostpone(turn, obstacle, betweenMachines(context));
+  return obstacle !== undefined;
 }
 
-/** Returns true if it has waited. If it cannot wait, it warns, because Proxmox VE says nothing about a start that it has missed. */
+/** Like `yieldTurnToBackupJobs`. An urgent reboot warns instead, because Proxmox VE says nothing about a start that it has missed. */
 export async function yieldRebootToBackupJobs(node: string, context: RunContext): Promise<boolean> {
   const turn = { machine: node, scope: getRebootScope(node, context.getClusterState(), context.runtime.config), estimateMs: rebootMs };
   const obstacle = await findBackupObstacle(turn, context);
   if (obstacle === undefined) return false;
-  if (await waitIfAllowed(turn, context)) {
+  if (!isUrgent(node, context)) {
+    await waitOrPostpone(turn, obstacle, context);
     await waitForNodeFacts(node, context);
     return true;
   }
@@ -98,17 +106,17 @@ export async function yieldRebootToBackupJobs(node: string, context: RunContext)
 }
 
 /** A rollback is urgent, and guests that are already shut down must not stay down for a whole job. */
-async function waitIfAllowed(turn: PendingTurn, context: RunContext): Promise<boolean> {
-  if (getPurpose(context.runtime.config).kind === 'node-rollback' || areGuestsDownForNode(turn.machine, context) || hasLostWindow(context))
-    return false;
-  const limitMs = await readBackupWaitLimitMs(turn, context);
-  if (limitMs > 0) await waitForBackupJobs(turn, limitMs, context);
-  return limitMs > 0;
+function isUrgent(node: string, context: RunContext): boolean {
+  return getPurpose(context.runtime.config).kind === 'node-rollback' || areGuestsDownForNode(node, context);
 }
 
-/** Returns true if no node has been finished since the previous window began. A job that fills one window would fill every other too. */
-function hasLostWindow(context: RunContext): boolean {
-  const { paused, pauses, nodesDone } = context.state();
-  const sinceMs = pauses.at(-2)?.startedAtMs ?? 0;
-  return includesWindowWait(paused) && !nodesDone.some(({ stage, atMs }) => stage === undefined && atMs > sinceMs);
+async function waitOrPostpone(turn: PendingTurn, obstacle: BackupObstacle, context: RunContext): Promise<void> {
+  const limitMs = getBackupWaitLimitMs(obstacle, turn, context);
+  if (limitMs > 0) return waitForBackupJobs(turn, limitMs, context);
+  const { headline, ...reason } = describeLastingBackup(turn.machine, obstacle);
+  throw new PauseError('reboot.unsafe', {
+    ...reason,
+    headline: `${turn.machine} cannot be taken offline, because ${headline}`,
+    acceptable: [describeInterruption(turn.machine, 'backup-jobs')],
+  });
 }

@@ -4,7 +4,6 @@ import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import type { Step } from '../../../../src/model/plan/step.ts';
 import { knownValue, unknownValue, valueOrDefault } from '../../../../src/model/query-result.ts';
 import type { GuestOperation } from '../../../../src/model/run/event.ts';
-import { noNfsWriters } from '../../../../src/stages/pve/discovery/storage/nfs-writers.ts';
 import type { GuestAction } from '../../../../src/stages/pve/guest-decisions/actions.ts';
 import { evaluate } from '../../../../src/stages/pve/migration/observe.ts';
 import { performGuestAction } from '../../../../src/stages/pve/migration/perform.ts';
@@ -250,37 +249,6 @@ test('makes a late announcement of the reboot before the first guest that was no
   assert.equal(await countAfter(110), 0);
   round.session.memory = { ...round.session.memory, announcesLate: true, firstVmids: [102] };
   assert.deepEqual([await countAfter(102), await countAfter(111)], [0, 1]);
-});
-
-/** Somebody was still writing to each of these guests when it was last asked. */
-async function createWithWriters(): Promise<Fixture> {
-  const fixture = await createFixture('  114: { kind: lxc, name: files, on: pve2, ha: {} }');
-  const writers = { smb: [{ client: 'ada', file: '/srv/film.mkv' }], nfs: noNfsWriters };
-  fixture.harness.context.perRun.lastWriters = new Map(
-    ['ct 110 (dns)', 'vm 102 (db)', 'vm 113 (managed)', 'ct 114 (files)'].map((title) => [title, writers]),
-  );
-  return fixture;
-}
-
-const listWarnings = (harness: EngineHarness) => harness.listEvents('warned').map(({ subject, headline }) => `${subject}: ${headline}`);
-const cutOff = 'has cut off what was still being written over SMB: ada to /srv/film.mkv';
-
-for (const [vmid, how, expected] of [
-  [102, 'shutdown', [`vm 102 (db): its shutdown ${cutOff}`]],
-  [102, 'halt', [`vm 102 (db): its shutdown ${cutOff}`]],
-  [110, 'restart-migration', [`ct 110 (dns): its shutdown ${cutOff}`]],
-  [102, 'live-migration', []],
-] as const)
-  test(`a ${how} ${expected.length === 0 ? 'cuts off no transfer' : 'names the transfers that it cuts off'}`, async () => {
-    const { harness, perform, getGuest } = await createWithWriters();
-    await perform({ kind: 'start-operation', guest: getGuest(vmid), how, to: 'pve3' });
-    assert.deepEqual(listWarnings(harness), expected);
-  });
-
-test('a move by HA cuts off the transfers of a container, but not those of a VM', async () => {
-  const { harness, perform, getGuest } = await createWithWriters();
-  for (const vmid of [113, 114]) await perform({ kind: 'request-ha-move', guest: getGuest(vmid), to: 'pve3' });
-  assert.deepEqual(listWarnings(harness), [`ct 114 (files): its move ${cutOff}`]);
 });
 
 for (const [how, to, snapshots] of [

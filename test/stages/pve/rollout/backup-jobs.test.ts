@@ -65,9 +65,7 @@ const turns: readonly (readonly [string, readonly RunEvent[], boolean])[] = [
   ['a drain', [planned], true],
   ['a node without a plan', [], false],
   ['a node whose guests are down', [planned, buildChangeEvent({ ...stoppedVm, home: 'pve1' })], false],
-  ['a run that has lost a window', [planned, buildTurnEnd('nas', { stage: 'machines' }), ...windowLost], false],
-  ['a run that has used its last window', [planned, ...windowLost, buildTurnEnd('pve2'), ...windowLost], true],
-  ['a run that has only used an earlier window', [planned, buildTurnEnd('pve2'), ...windowLost, ...windowLost], false],
+  ['a run that has lost a window', [planned, buildTurnEnd('nas', { stage: 'machines' }), ...windowLost], true],
 ];
 for (const [what, events, expected] of turns)
   test(`${what} ${expected ? 'lets' : 'does not let'} a due job go first`, async () => {
@@ -81,13 +79,6 @@ for (const [what, events, expected] of turns)
 const reboots: readonly (readonly [string, BackupSiteOptions, (site: BackupSite) => unknown, boolean, RegExp])[] = [
   ['ignores a distant job', {}, (site) => site.scheduleJob(11), false, /^$/],
   ['waits for a running job', {}, (site) => site.runJob(5), true, /^pve1: waiting/],
-  [
-    'warns of a job that it cannot wait for',
-    { config: { deadlines: { drain: 5 } } },
-    (site) => site.scheduleJob(9),
-    false,
-    /^pve1: its reboot may skip the backup job "daily"$/,
-  ],
   ['for a rollback leaves a running job to its last checks', rollback, (site) => site.runJob(5), false, /^$/],
   [
     'for a rollback warns of unreadable jobs',
@@ -105,3 +96,25 @@ for (const [what, options, prepare, hasWaited, warnings] of reboots)
     assert.match(site.warnings.join(), warnings);
     assert.ok(site.context.getClusterStateAgeMs() < 1000);
   });
+
+for (const [what, yieldTo] of [
+  ['a turn', yieldTurnToBackupJobs],
+  ['a reboot', yieldRebootToBackupJobs],
+] as const) {
+  const options = { config: { deadlines: { drain: 5 } }, events: [planned] };
+  test(`${what} is postponed for a job that it cannot wait for`, async () => {
+    const site = (await BackupSite.create(options)).scheduleJob(9);
+    await assert.rejects(site.clock.drive(yieldTo('pve1', site.context)), /"daily".*proxroll resume --accept pve1\/backup-jobs$/);
+  });
+
+  test(`${what} goes ahead of a job if a person has accepted that`, async () => {
+    const accepted = [{ id: 'pve1/backup-jobs', subject: 'pve1', headline: '', atMs: 0 }];
+    const events: readonly RunEvent[] = [
+      planned,
+      ...windowLost.slice(0, 1),
+      { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: 'test', accepted },
+    ];
+    const site = (await BackupSite.create({ ...options, events })).scheduleJob(9);
+    assert.equal(await site.clock.drive(yieldTo('pve1', site.context)), false);
+  });
+}

@@ -18,9 +18,7 @@ import { getGuestCommandTarget } from '../../../../engine/context/guest-host.ts'
 import type { Runtime } from '../../../../engine/context/runtime.ts';
 import type { SambaWriter } from '../../../../clients/linux/file-shares.ts';
 import type { MachineDependency } from '../../../../gates/disruption/disruption.ts';
-import { findShareProtocols } from '../../../../gates/disruption/file-servers.ts';
-import { canEnterGuest } from '../../../../gates/machine-health/health-baseline.ts';
-import { listAwaitedWriters, readSambaWriters } from '../storage/share-writers.ts';
+import { readSambaWriters } from '../storage/share-writers.ts';
 
 type QueryRuntime = Pick<Runtime, 'ports' | 'config'>;
 
@@ -92,24 +90,6 @@ export async function readFileServerDependencies(
       return { kind: 'file-server', writers: all.filter((writer) => !isNode(writer)).map(({ client }) => client) };
     }),
   ];
-}
-
-/** Other guests are down during this wait, and a guest that cannot move home for five minutes stays where it is. */
-const maxWriterWaitMs = 4 * 60_000;
-
-/** Reads the writers of a file server that proxroll may enter. They delay its shutdown or move, but cannot prevent it. */
-export async function readAwaitedWriters(
-  guest: GuestFacts,
-  cluster: ClusterState,
-  context: RunContext,
-): Promise<readonly QueryResult<MachineDependency>[]> {
-  const { runtime } = context;
-  const served = findShareProtocols(guest.vmid, context.state());
-  if (served === undefined || !canEnterGuest(guest, runtime.config)) return [];
-  // The SMB writers of a NAS under `machines` are awaited without this limit.
-  const protocols = { ...served, smb: served.smb && !isRunningServer('omv', guest, runtime) };
-  const target = { shell: runtime.ports.shell, host: getGuestCommandTarget(guest, cluster, runtime.config) };
-  return [knownValue({ kind: 'file-server', writers: await listAwaitedWriters(target, protocols, 'drain', maxWriterWaitMs, context) })];
 }
 
 function isRunningServer(kind: 'pbs' | 'omv', guest: GuestFacts, { config }: QueryRuntime): boolean {

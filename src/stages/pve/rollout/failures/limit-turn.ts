@@ -82,10 +82,12 @@ function findLimitForObstacle(error: PauseError, node: string, context: RunConte
   const isLimited = findNodeLimit(run, node) !== undefined;
   if (isUpgraded(node, context) && (isLimited || !run.steps.has(buildNodeStepId(node, 'reboot')))) return undefined;
   const refused = error.code === 'hook.failed' ? listGuestsRefusedByHook(node, context) : [];
-  const { headline, evidence, advice } = error.reason;
+  const { headline, evidence, advice, acceptable } = error.reason;
+  // A guest's hook, its clients and its backup stand only in the way of the drain and the reboot.
+  const concernsGuests = refused.length > 0 || (error.code === 'reboot.unsafe' && acceptable !== undefined);
   return {
     nodes: [node],
-    skips: isUpgraded(node, context) || (refused.length > 0 && !isLimited) ? 'reboot' : 'node',
+    skips: isUpgraded(node, context) || (concernsGuests && !isLimited) ? 'reboot' : 'node',
     headline,
     evidence,
     advice: replaceRetryCommand(advice, cmd`proxroll run${formatNodeRetryOption(node, run.schedule)}`),

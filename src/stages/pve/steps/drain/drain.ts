@@ -29,6 +29,7 @@ import {
 } from '../ha/ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, mayBeMissingQuorumVotes, repeatNodeChecks, waitForNodeChecksToPass } from '../wait-for-checks.ts';
 import { readFirstGuests } from './first-guests.ts';
+import { waitForWritersBeforeDrain } from './writer-wait.ts';
 import { joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 const maxStateAgeMs = 60_000;
@@ -36,6 +37,7 @@ const maxStateAgeMs = 60_000;
 export const drainHandler: StepHandler<DrainStep> = {
   recheck: repeatNodeChecks,
   needsRecheck: mayBeMissingQuorumVotes,
+  waitUntilReady: waitForWritersBeforeDrain,
   run: async (step, _remembered, context) => {
     // Discard the result of any earlier drain of this node by the same process.
     getMigrationResultsByStep(context).delete(step.id);
@@ -82,6 +84,7 @@ export const drainHandler: StepHandler<DrainStep> = {
  * while the run waits for those checks.
  */
 export const stopGuestsHandler: StepHandler<StopGuestsStep> = {
+  waitUntilReady: waitForWritersBeforeDrain,
   run: async (step, remembered, context) => {
     await waitForNodeChecksToPass(step.node, context, { reboots: true }, freshClusterStateMaxAgeMs);
     await confirmStepAllowed(step, context);

@@ -37,7 +37,7 @@ import { confirmStepAllowed } from '../../../../engine/disruptions/step-permissi
 import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
 import { assertHaReturnMayBegin, assertNodeMayTakeHaGuests } from '../return/return-permission.ts';
 import { mayBeMissingQuorumVotes, repeatNodeChecks } from '../wait-for-checks.ts';
-import { readDependenciesOfDisruptedGuests, warnOfTransfersCutByHa } from '../../discovery/dependencies.ts';
+import { readDependenciesOfDisruptedGuests } from '../../discovery/dependencies.ts';
 import { identifyGuest } from '../../guest-decisions/actions.ts';
 import { findGuestChange } from '../../guest-decisions/guest-state.ts';
 import { hasOwnHaMaintenance, isWithdrawalInTime } from '../../guest-decisions/drain/ha-evacuation.ts';
@@ -91,7 +91,6 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
     await confirmStepAllowed(step, context);
-    await warnOfTransfersCutByHa(step, context);
     await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node } });
     await sendMaintenanceRequest(node, 'enable', context);
   },
@@ -124,7 +123,6 @@ export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
     assertNodeMayTakeHaGuests(node, context);
     await assertHaFailbackAllowed(node, context, getLastMaintenanceRequests(context).get(node)?.wanted === 'enable');
     await assertHaReturnMayBegin(step, context);
-    await warnOfTransfersCutByHa(step, context);
     await sendMaintenanceRequest(node, 'disable', context);
   },
   // This step does not wait for the node's HA services. The HA manager moves them back, and the later step that returns guests waits for

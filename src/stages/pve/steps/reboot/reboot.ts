@@ -61,8 +61,7 @@ import { beginRound, createSession } from '../../migration/session.ts';
 import { noteBootAfterReboot, recordLateReturn } from '../verify/kernel-records.ts';
 import { findNodeRollback } from '../../../../model/run/run-spec.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
-import { readAwaitedWriters } from '../../discovery/backups/backup-servers.ts';
-import { warnOfCutTransfers } from '../../discovery/storage/share-writers.ts';
+import { readWriterDependencies } from '../../discovery/storage/file-server-guests.ts';
 import { suspendAutostart } from './suspend-autostart.ts';
 
 /**
@@ -88,7 +87,9 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   // Quorum, Ceph health and bootability are not checked here, because they need the full cluster state. `assertSafeToReboot` checks them
   // right before the reboot is requested.
   dependencies: async ({ node }, _before, context) => {
-    const writers = listGuestsLeftOnNode(node, context).map((guest) => readAwaitedWriters(guest, context.getClusterState(), context));
+    const writers = listGuestsLeftOnNode(node, context).map((guest) =>
+      readWriterDependencies(guest, context.getClusterState(), context, { isUrgent: true }),
+    );
     return [...(await Promise.all(writers)).flat(), ...(await readNodeDependencies(node, context))];
   },
   run: async (step, { bootId }, context) => {
@@ -137,7 +138,6 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       throw error;
     }
     try {
-      for (const guest of listGuestsLeftOnNode(node, context)) await warnOfCutTransfers(formatGuestTitle(guest), 'shutdown', context);
       await context.record({ type: 'step.acting', step: id });
       await requestNodeReboot(node, method, context);
     } catch (error) {
