@@ -61,6 +61,7 @@ const system = (owner: string, host: number) => ({
   'loses-services': [`zq${owner}lost.service`],
   containers: [`zq${owner}container`, `zq${owner}manual`],
   'started-by-hand': [`zq${owner}manual`],
+  ephemeral: [`service zq${owner}transient.service`, `program python3 zq${owner}worker.py`],
   'blocked-commands': [`zq${owner}blocked`],
   'database-files': [{ path: `/srv/zq${owner}database.db`, age: '90d' }],
   ...restartRisks(owner),

@@ -198,7 +198,7 @@ test('refuses the rollback of a guest that somebody would have to unlock', async
   const { reason } = await turn.harness.driveToPause(
     Promise.resolve().then(() => assertRollbackAllowed(turn.buildStep('roll-back'), turn.harness.context)),
   );
-  assert.equal(reason.evidence, 'somebody would have to unlock the guest after a rollback');
+  assert.equal(reason.evidence, 'somebody would have to unlock the guest after a rollback, or start something in it by hand');
 });
 
 test('leaves the rollback of a database to its owner if only the entry for all guests allows it', async () => {
