@@ -174,9 +174,9 @@ export const pveCheckExplanations: Readonly<
   },
   'restart-risk': {
     means:
-      'A restart would not bring everything back, so it waits. A driver is missing for the next kernel, a disk in `/etc/fstab` is gone, storage is being rebuilt, an ISO image is on a storage that is offline, or somebody would have to unlock encrypted ZFS, a LUKS volume, Vault or OpenBao. A node also waits if its boot would start a stopped guest that a backup has left locked.',
-    fix: 'Install the headers, add `nofail` to the line of the disk, wait for the rebuild, eject the image, or remove the stale backup lock. For encryption, give the machine `unlock: manual` if you will unlock it, or `unlock: automatic` if it does that itself.',
-    more: "Guests and other machines still get their updates. The timer patches a node without its drain and reboot, also if the finding is about a guest that the drain would restart. A node's own drivers, disks and pools are reported as `next-boot` and `zfs`.",
+      'A restart would not bring everything back, so it waits. A driver is missing for the next kernel, a disk in `/etc/fstab` is gone, storage is being rebuilt, an ISO image is on a storage that is offline, or somebody would have to unlock encrypted ZFS, a LUKS volume, Vault or OpenBao. It also waits for a container with `--rm`, a transient unit or a server from a login, which could not be started again, and for an installed update that has broken another machine. A node also waits if its boot would start a stopped guest that a backup has left locked.',
+    fix: 'Install the headers, add `nofail` to the line of the disk, wait for the rebuild, eject the image, or remove the stale backup lock. For encryption, give the machine `unlock: manual` if you will unlock it, or `unlock: automatic` if it does that itself. Turn what you started by hand into a service, or stop it. `--accept` reboots a node despite that, or despite a suspect update.',
+    more: "Guests and other machines still get their updates, except Docker's own while a container has `--rm`. The timer patches a node without its drain and reboot, also if the finding is about a guest that the drain would restart. A node's own drivers, disks and pools are reported as `next-boot` and `zfs`.",
   },
   'reboot-due': {
     means:
