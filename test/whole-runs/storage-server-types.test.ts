@@ -46,9 +46,13 @@ test('none does not remove a server that storage.cfg names', async () => {
   await runWithNasVm('nvmeof', 'storage_servers: { tank: none }, guests: { policy: { 110: shutdown } }', untouched);
 });
 
-test('only warns about a storage of an unknown type if all guests migrate live', async () => {
-  const log = await runWithNasVm('custom', 'guests: { policy: { 110: migrate-with-disks } }', patched);
-  assert.match(log, /warning: cannot tell which machine serves storage tank/);
+test('reboots no node that may serve a storage of an unknown type, even if all guests migrate live', async () => {
+  const log = await runWithNasVm('custom', 'guests: { policy: { 110: migrate-with-disks } }', untouched);
+  assert.match(log, /the run interrupts pve2, which may serve storage tank/);
+});
+
+test('reboots that node once storage_servers says that the storage survives', async () => {
+  await runWithNasVm('custom', 'storage_servers: { tank: none }, guests: { policy: { 110: migrate-with-disks } }', patched);
 });
 
 test('asks again before the shutdown, because a guest may have started on the storage since the checks', async () => {

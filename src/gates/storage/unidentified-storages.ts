@@ -33,8 +33,8 @@ export function listUnidentifiedStorages(cluster: ClusterState, config: GuestPol
 }
 
 /**
- * Whether a guest or another machine may be the server. A node never counts, because a storage on the nodes is usually replicated among
- * them; the check `storage-servers` warns instead.
+ * Whether a guest or another machine may be the server. A node never counts here, because the check `storage-servers` judges it before
+ * its reboot.
  */
 export function mayServeUnidentifiedStorage(
   { node, vmid }: Pick<MachineIdentity, 'node' | 'vmid'>,

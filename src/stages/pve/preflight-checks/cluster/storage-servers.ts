@@ -64,27 +64,33 @@ export const checkStorageOutagesDuringReboot: PreflightCheck = (context) => {
   return [...unlocated, ...unread, ...automounts, ...unidentified, ...outages];
 };
 
-/** An unknown server blocks the run only if a guest that may be that server would stop. */
+/** An unknown server blocks the work that would stop it: that of a guest, or of a node whose storage is needed while it is down. */
 function describeUnidentifiedStorages(leaving: readonly string[], context: PreflightContext): readonly FindingWithoutCheckName[] {
   const { cluster, config } = context;
-  return (leaving.length === 0 ? [] : listUnidentifiedStorages(cluster, config)).map((unidentified) => {
-    const stopping = valueOrDefault(cluster.guests, []).filter(
-      (guest) =>
-        leaving.includes(guest.node) &&
-        willEvacuateGuest(guest, context) &&
-        mayGuestBeRunning(guest) &&
-        evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind) &&
-        mayServeUnidentifiedStorage(guestToMachineIdentity(guest), unidentified),
-    );
-    const candidates = stopping.length > 0 ? stopping.map(formatGuestTitle) : leaving;
-    return {
-      severity: stopping.length > 0 ? 'blocker' : 'warning',
-      subject: 'cluster',
-      headline: `cannot tell which machine serves storage ${unidentified.storage}`,
-      evidence: `the run interrupts ${formatShortList(candidates)}, which may serve ${describeUnidentifiedStorage(unidentified)}`,
-      advice: suggestNamingStorageServer(unidentified),
-    };
-  });
+  return (leaving.length === 0 ? [] : listUnidentifiedStorages(cluster, config)).flatMap(
+    (unidentified): readonly FindingWithoutCheckName[] => {
+      const stopping = valueOrDefault(cluster.guests, []).filter(
+        (guest) =>
+          leaving.includes(guest.node) &&
+          willEvacuateGuest(guest, context) &&
+          mayGuestBeRunning(guest) &&
+          evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind) &&
+          mayServeUnidentifiedStorage(guestToMachineIdentity(guest), unidentified),
+      );
+      const describe = (severity: 'blocker' | 'warning', subject: string, candidates: readonly string[]): FindingWithoutCheckName => ({
+        severity,
+        subject,
+        headline: `cannot tell which machine serves storage ${unidentified.storage}`,
+        evidence: `the run interrupts ${formatShortList(candidates)}, which may serve ${describeUnidentifiedStorage(unidentified)}`,
+        advice: suggestNamingStorageServer(unidentified),
+      });
+      if (stopping.length > 0) return [describe('blocker', 'cluster', stopping.map(formatGuestTitle))];
+      const goingDown = cluster.nodes.length === 1 ? [] : leaving.filter((node) => willTakeNodeOutOfService(node, context));
+      return goingDown.length === 0
+        ? [describe('warning', 'cluster', leaving)]
+        : goingDown.map((node) => describe('blocker', node, [node]));
+    },
+  );
 }
 
 function describeUnidentifiedAutomounts(cluster: ClusterState): readonly FindingWithoutCheckName[] {
