@@ -57,6 +57,7 @@ import { simulateJournalctl } from './system/journalctl.ts';
 import { simulateLsblk } from './storage/lsblk.ts';
 import { simulateOpenssl, simulateRunuser } from './services/openssl.ts';
 import { simulateOd } from './files/od.ts';
+import { simulateLxcUnfreeze } from './guests/lxc-unfreeze.ts';
 import { simulatePct } from './guests/pct.ts';
 import { simulatePerl } from './cluster/perl.ts';
 import { simulateBtrfs, simulateOmvRpc, simulateSmartctl, simulateSmbstatus, simulateUdevadm } from './services/file-server.ts';
@@ -135,6 +136,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   lvmconfig: simulateLvmconfig,
   lvremove: simulateLvremove,
   lvs: simulateLvs,
+  'lxc-unfreeze': simulateLxcUnfreeze,
   lsblk: simulateLsblk,
   mkdir: simulateMkdir,
   mount: simulateMount,

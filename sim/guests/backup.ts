@@ -227,7 +227,14 @@ export class GuestBackup {
     if (kind === 'lxc') await this.#worker.sleep(this.#archiveMs / 2);
     this.#info('suspending guest');
     this.#world.log.record({ type: 'guest.frozen', vmid, title, owner: this.#request.owner });
+    this.#guest.isFrozen = true;
     await this.#worker.sleep(freezeMs);
+    this.#isKilled = this.#guest.backupFaults[0] === 'is-killed';
+    if (this.#isKilled) {
+      this.#guest.backupFaults.shift();
+      throw new BackupError(killedMessage);
+    }
+    this.#guest.isFrozen = false;
     this.#info('resuming guest');
     this.#info(`guest is online again after ${freezeMs / 1000} seconds`);
   }

@@ -133,6 +133,8 @@ export class SimGuest {
   lockedForBackupOf: BackupOwner | undefined;
   /** Called once when the guest no longer has any lock of a backup. */
   onBackupUnlock: (() => void) | undefined;
+  /** True while vzdump has frozen the container. */
+  isFrozen = false;
   /** How the next backups go wrong, in order. */
   readonly backupFaults: BackupFaultKind[] = [];
   /** The snapshot of the guest's last rollback. */

@@ -113,6 +113,11 @@ export function guestAutostartCommand({ kind, vmid }: Guest, isOn: boolean): She
   return mutatingCommand(commandTimeoutsMs.guestTool, getGuestCliTool(kind), 'set', `${vmid}`, '--onboot', isOn ? '1' : '0');
 }
 
+/** Thaws a container as vzdump does (`resume_vm` in PVE::VZDump::LXC). */
+export function containerUnfreezeCommand({ vmid }: Pick<Guest, 'vmid'>): ShellCommand {
+  return mutatingCommand(commandTimeoutsMs.guestTool, 'lxc-unfreeze', '-n', `${vmid}`);
+}
+
 /** Removes a guest's lock, regardless of who set it. If there is no lock, `pct` fails but `qm` succeeds. */
 export function guestUnlockCommand({ kind, vmid }: Guest): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.guestTool, getGuestCliTool(kind), 'unlock', `${vmid}`);

@@ -2,7 +2,7 @@
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
-import { didCommandFailBeforeTouchingGuest, guestUnlockCommand } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { containerUnfreezeCommand, didCommandFailBeforeTouchingGuest, guestUnlockCommand } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
@@ -150,6 +150,9 @@ export async function removeBackupLeftovers(
     case undefined:
       return undefined;
     case 'lock': {
+      // The lock goes last, so that a later process finds the container again.
+      if (guest.kind === 'lxc' && step.backup?.freeze === 'copy' && !(await isGuestStopped(hostShell, guest)))
+        await runCommandOrThrow(hostShell, containerUnfreezeCommand(guest));
       await runCommandOrThrow(hostShell, guestUnlockCommand(guest));
       const headline = `its backup on ${node} has left the guest locked (backup); removed the stale lock`;
       await context.record({ type: 'warned', subject: step.node, headline, advice: '' });
