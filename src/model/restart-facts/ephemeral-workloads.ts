@@ -57,12 +57,12 @@ function hasScript({ program, script }: EphemeralCandidate): boolean {
   return script !== undefined && interpreterPattern.test(posix.basename(program));
 }
 
-/** Editors keep their remote helpers in hidden folders. */
+/** Editors keep their remote helpers in hidden folders, and a desktop's applets come from packages. */
 function isServerOrWorker(one: EphemeralCandidate): boolean {
   const { program, script = '', listens } = one;
   if (listens) return !loginServerPattern.test(posix.basename(program));
   const path = hasScript(one) ? script : program;
-  return (hasScript(one) || /^(\.\/|\/(opt|srv|home|root)\/)/.test(path)) && !/\/\.[^./]/.test(path);
+  return (hasScript(one) || /^(\.\/|\/(opt|srv|home|root)\/)/.test(path)) && !/\/\.[^./]|^\/usr\/(?!local\/)/.test(path);
 }
 
 /** Some systems run cron's jobs in a session, and pm2 stays in the session that has set it up until the next boot. */

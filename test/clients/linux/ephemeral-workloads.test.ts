@@ -56,6 +56,7 @@ const cases: readonly (readonly [title: string, files: Files, expected?: string]
   ['tmux with an editor', { ...buildProcess(6, session, 'tmux new'), ...buildProcess(7, session, 'vim bot.py', { parent: 6 }) }],
   ["an editor's remote helper", buildProcess(7, session, '/root/.vscode-server/node /root/.vscode-server/server-main.js')],
   ['the SSH server', { ...buildProcess(7, '/system.slice/ssh.service', 'sshd: /usr/sbin/sshd -D'), ...listenOn('0.0.0.0') }],
+  ["a desktop's applet", buildProcess(7, session, '/usr/bin/python3 /usr/share/system-config-printer/applet.py')],
   ['a cron job', buildProcess(7, '/system.slice/cron.service', 'python3 /opt/report.py')],
   [
     'a cron job in a session',
