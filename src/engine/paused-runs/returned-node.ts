@@ -9,10 +9,11 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 import type { Shell } from '../../ports/shell.ts';
 import { getStepRecoveryData, isRunUnattended, type RunState } from '../journal/run-state.ts';
 
-interface AnsweringNode {
+interface SilentNode {
   readonly name: string;
   /** Says why the node is not yet as its reboot should leave it. */
   readonly shortfall: string | undefined;
+  readonly hasLeftCluster?: true;
 }
 
 /** Returns the node's reboot whose deadline has caused the run's last pause. */
@@ -47,6 +48,11 @@ export async function withCurrentNodeState(shell: Shell, state: RunState, probe:
   const node = await askSilentNode(shell, state, probe);
   if (node === undefined || state.paused === undefined) return state;
   const { name, shortfall } = node;
+  if (node.hasLeftCluster === true) {
+    const { votes: _votes, suspects: _suspects, acceptable: _acceptable, step: _step, ...paused } = state.paused;
+    const advice = rich`to go on without it: ${cmd`proxroll resume`}; to end the run: ${cmd`proxroll cancel`}`;
+    return { ...state, paused: { ...paused, headline: `${name} has left the cluster`, evidence: 'the run had paused for it', advice } };
+  }
   if (shortfall !== undefined) {
     const evidence = `when the run paused: ${state.paused.evidence}`;
     return { ...state, paused: { ...state.paused, headline: `${name} answers, but ${shortfall}`, evidence } };
@@ -63,13 +69,15 @@ export async function withCurrentNodeState(shell: Shell, state: RunState, probe:
   return { ...state, returnedNode: name, paused: { ...paused, ...current } };
 }
 
-async function askSilentNode(shell: Shell, state: RunState, probe: NodeProbe): Promise<AnsweringNode | undefined> {
+async function askSilentNode(shell: Shell, state: RunState, probe: NodeProbe): Promise<SilentNode | undefined> {
   const name = findSilentHost(state);
   if (name === undefined) return undefined;
   const members = await tryQuery({ shell, host: { name: state.node, own: true } }, clusterMembersQuery);
   if (!members.known || members.value.kind === 'lone') return undefined;
   const member = members.value.nodes.find((node) => node.name === name);
-  if (member === undefined || (!member.online && probe === 'if-online')) return undefined;
+  if (member === undefined)
+    return members.value.noContactReason === undefined ? { name, shortfall: 'has left the cluster', hasLeftCluster: true } : undefined;
+  if (!member.online && probe === 'if-online') return undefined;
   const hostShell = { shell, host: buildNodeConnectionTarget(member, members.value.ownNode) };
   const bootId = await tryQuery(hostShell, bootIdQuery);
   if (!bootId.known) return undefined;

@@ -12,7 +12,9 @@ import { mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand } from '../../model/run/rollback.ts';
 import type { WatchedNode } from '../node-health/watched-nodes.ts';
 import { toKernelFailure } from './kernel-record.ts';
-import { rich, type RichText } from '../../model/text/rich-text.ts';
+import { getKernelRejectionTarget } from '../../model/rejected-versions/rejection.ts';
+import { posixQuote } from '../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface SuspectKernel extends KernelFailure, Pick<KernelRecord, 'node' | 'kernel' | 'companions'> {
   /** Set if the node's health could not be read. */
@@ -112,12 +114,19 @@ export function formatSuspectPackages(suspect: Pick<SuspectKernel, 'kernel' | 'c
   return `suspect: ${listSuspectPackages(suspect).join(', ')}`;
 }
 
-/** @param nodes With these, the command names the kernel if the node has a later one, which a plain rollback could take for the bad one. */
+/**
+ * @param nodes With these, the command names the kernel if the node has a later one, which a plain rollback could take for the bad one. If
+ * the node has left the cluster, the command only rejects the kernel.
+ */
 export function formatKernelRollbackAdvice(
   { node, kernel }: Pick<SuspectKernel, 'node'> & Partial<Pick<SuspectKernel, 'kernel'>>,
   nodes: KernelSituation['nodes'] = [],
 ): RichText {
   const host = nodes.find(({ name }) => name === node)?.host;
+  if (host === undefined && nodes.length > 0 && kernel !== undefined) {
+    const { package: name, version } = getKernelRejectionTarget(kernel);
+    return rich`to keep that kernel off all nodes: ${cmd`proxroll reject ${name} ${posixQuote(version)}`}`;
+  }
   const installed = host?.answered === true && host.facts.kernel.known ? host.facts.kernel.value.installed : [];
   const isSuperseded = kernel !== undefined && compareVersions(findNewestProxmoxKernel(installed) ?? kernel, kernel) > 0;
   return rich`to keep that kernel off all nodes: ${formatRollbackCommand(isSuperseded ? buildKernelRollbackRequest(node, kernel) : { node })}`;

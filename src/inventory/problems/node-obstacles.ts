@@ -1,7 +1,7 @@
 /** Repeats the checks for which the timer has skipped a node. Their advice, such as removing a dead node, can be harmful once it is outdated. */
 import { findSchedule, applyRunSchedule } from '../../config/schedules.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
-import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { hasLeftCluster, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
@@ -15,7 +15,7 @@ import { cmd, replaceInText, rich } from '../../model/text/rich-text.ts';
 const endedCause = 'it was skipped for an obstacle, but nothing is in the way any more';
 const unfinishedRunCause = 'it was skipped for an obstacle, and a later run has not ended';
 
-/** The problem stays open until the node is patched. Only its cause and advice change. */
+/** The problem stays open until the node is patched or removed. Only its cause and advice change. */
 export function recheckNodeObstacle(
   record: MachineRecord,
   { rows }: Inventory,
@@ -69,5 +69,6 @@ export function recheckNodeObstacle(
       obstacle: { checks, headline: redact(now.headline) },
     };
   };
-  return unfinished === undefined ? record : { ...record, unfinished: unfinished.map(recheck) };
+  const open = unfinished?.filter(({ obstacle }) => obstacle === undefined || !hasLeftCluster(cluster, title));
+  return open === undefined ? record : { ...record, unfinished: open.map(recheck) };
 }

@@ -279,6 +279,11 @@ export function getClusterName({ membership, ownNode }: Pick<ClusterState, 'memb
   return membership.kind === 'cluster' ? membership.name : ownNode;
 }
 
+/** Returns true if a node that a run or a record names is no member any more. A node without contact to its cluster knows no members. */
+export function hasLeftCluster({ nodes, membership }: Pick<ClusterState, 'nodes' | 'membership'>, name: string): boolean {
+  return (membership.kind === 'lone' || membership.noContactReason === undefined) && nodes.every((node) => node.name !== name);
+}
+
 /** Returns the node with this name. A missing node is a bug in the caller. */
 export function getNodeOrThrow(cluster: ClusterState, name: string): NodeFacts {
   const node = cluster.nodes.find((candidate) => candidate.name === name);

@@ -1,5 +1,5 @@
 /** Patches all nodes one after another, and runs the steps that come before the first node and after the last. */
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { hasLeftCluster, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
@@ -42,6 +42,7 @@ import { endStoppedTurn } from './failures/stop-node-work.ts';
 import { respondToFailure } from './failures/failed-turn.ts';
 import { readTurn } from '../../../engine/turns/turn-state.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
+import { endTurnsOfRemovedNodes } from '../../../engine/paused-runs/removed-nodes.ts';
 import { findManualNode } from '../../../model/run/run-spec.ts';
 
 /**
@@ -118,12 +119,15 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
 }
 
 async function takeTurn(node: string, context: RunContext, wasPaused: boolean): Promise<void> {
+  if (hasLeftCluster(context.getClusterState(), node)) return endTurnsOfRemovedNodes(context.getClusterState(), context);
   const turn = readTurn(context.state(), node);
   if (turn.phase === 'stopped') return endStoppedTurn(node, turn.limit, context);
   const before = context.getClusterState();
   try {
     await (node === findManualNode(context.runtime.config) ? maintainNodeManually : patchSingleNode)(node, context, wasPaused);
   } catch (error) {
+    // The owner may remove a node while the run waits for it.
+    if (hasLeftCluster(context.getClusterState(), node) && !context.stop.aborted) return takeTurn(node, context, false);
     await callOffHaMaintenanceBeforeDrain(error, node, context);
     if (!(error instanceof PauseError)) throw error;
     await respondToFailure(error, node, before, context);

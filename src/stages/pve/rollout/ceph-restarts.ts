@@ -7,7 +7,7 @@ import type { RunContext } from '../../../engine/context/run-context.ts';
 import { assertTurnMayBegin } from '../../../engine/turn-permission/turn-permission.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { formatCephDaemons } from '../../../model/cluster/ceph.ts';
-import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, hasLeftCluster, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { listPlannedCephRestarts, type RestartCephStep } from '../../../model/plan/step.ts';
 import { describeSkippedCephRestart, planCephRestarts, predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
@@ -29,7 +29,7 @@ const restartEstimateMs = 2 * 60_000;
 export async function restartOutdatedCephDaemons(context: RunContext): Promise<void> {
   const { nodesDone, steps } = context.state();
   const nodes = nodesDone.flatMap(({ node, hasOutdatedCeph, restartedCephDaemons }) =>
-    hasOutdatedCeph === true && restartedCephDaemons === undefined ? [node] : [],
+    hasOutdatedCeph === true && restartedCephDaemons === undefined && !hasLeftCluster(context.getClusterState(), node) ? [node] : [],
   );
   const [first, ...others] = nodes;
   if (first === undefined) return;

@@ -3,7 +3,7 @@ import { runQueries } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, hasLeftCluster, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import {
   getPollIntervalMs,
@@ -376,16 +376,19 @@ export async function waitForNodesOnline(context: RunContext): Promise<void> {
   // patched.
   const patched = nodesDone
     .filter(({ stage, packages, rebooted }) => stage === undefined && (packages > 0 || rebooted))
-    .map(({ node }) => node);
+    .map(({ node }) => node)
+    .filter((node) => !hasLeftCluster(context.getClusterState(), node));
   const plannedVmids = new Set(plan?.nodePlans.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
   if (!(await mayBeMissingQuorumVotes(context))) return;
   await waitForChecksToPass(context, own, (seen) => {
     const hosting = seen.guests.known ? seen.guests.value.filter(({ vmid }) => plannedVmids.has(vmid)).map(({ node }) => node) : [];
-    return [...new Set([...patched, ...hosting])].flatMap((node) =>
-      runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, temporaryChanges }).filter(
-        ({ subject, check: word }) => subject === node && (word === 'online' || word === 'ssh'),
-      ),
-    );
+    return [...new Set([...patched, ...hosting])]
+      .filter((node) => !hasLeftCluster(seen, node))
+      .flatMap((node) =>
+        runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, temporaryChanges }).filter(
+          ({ subject, check: word }) => subject === node && (word === 'online' || word === 'ssh'),
+        ),
+      );
   });
   const { ha } = context.getClusterState();
   if (ha.known && ha.value.kind === 'unused') return;

@@ -5,7 +5,7 @@ import { runQueryList } from '../../../../clients/core/query.ts';
 import { formatGuestTitle, mayGuestBeRunning, isKnownToBeRunning, isVmidReused, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { GuestInUnexpectedState, PostRunGuestCheck } from '../../../../model/guests/final-guest-state.ts';
 import { describeStayOnNewerRelease } from '../../../../model/migration/release-obstacles.ts';
-import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { hasLeftCluster, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../../model/query-result.ts';
 import { guestAutostartTimeoutS } from '../../discovery/nodes/node-selectors.ts';
@@ -59,15 +59,17 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
   // A node that answered at first may have gone down while we waited for the others.
   const findSilent = async () => listUnreachableNodes(await (clock.elapsed() - beganMs > maxAgeMs ? queryNodes() : firstAnswers));
   try {
-    const [{ guests, cluster }, results] = await Promise.all([refreshClusterState(context), firstAnswers]);
+    const [{ guests: listed, cluster }, results] = await Promise.all([refreshClusterState(context), firstAnswers]);
+    // Proxmox VE still lists the guests of a removed node, whose loss the run has already reported.
+    const guests = listed.filter(({ node }) => !hasLeftCluster(cluster, node));
     const booted = results.flatMap(([node, vms]) => ('hasBooted' in vms && vms.hasBooted ? [node] : []));
     const offlineNodes = cluster.nodes.flatMap(({ name, online }) => (online ? [] : [name]));
     const { stopped, unanswered, starting } = await findStoppedGuests(guests, new Set([...booted, ...offlineNodes]), context);
     const unseen = [...unanswered, ...results.flatMap(([name, vms]) => (vms.known || 'silent' in vms ? [] : [`${name}: ${vms.why}`]))];
     return {
-      displacedGuests: listMisplacedOrStoppedGuests(context.state(), guests, stopped, context.runtime.config.return_guests).map((guest) =>
-        explainStayOnNewerRelease(guest, guests, cluster),
-      ),
+      displacedGuests: listMisplacedOrStoppedGuests(context.state(), guests, stopped, context.runtime.config.return_guests)
+        .filter((guest) => guest.stopped === true || !hasLeftCluster(cluster, guest.planned))
+        .map((guest) => explainStayOnNewerRelease(guest, guests, cluster)),
       oldQemu: results.flatMap(([name, vms]) =>
         (vms.known ? vms.value : []).map((vmid) => ({ vmid, title: getVmTitle(vmid, guests), on: name })),
       ),

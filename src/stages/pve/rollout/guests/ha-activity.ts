@@ -6,7 +6,7 @@ import { getHostShell, type RunContext } from '../../../../engine/context/run-co
 import { readTimeline } from '../../../../engine/journal/timeline.ts';
 import { catchTransientError } from '../../../../engine/errors/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../../engine/waiting/wait.ts';
-import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, hasLeftCluster, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../../model/migration/ha-rules.ts';
 import { buildNodeStepId } from '../../../../model/plan/step.ts';
@@ -23,7 +23,7 @@ const returnTimeoutMs = 4 * 60_000;
 /** A cluster that cannot be read delays neither a pause nor a cancellation. Only a run that ends warns, because others will read it again. */
 export async function recordHaActivity(context: RunContext, awaitsReturn = false): Promise<void> {
   const turn = findOpenHaMaintenanceTurn(context.state());
-  if (turn === undefined || context.stop.aborted) return;
+  if (turn === undefined || context.stop.aborted || hasLeftCluster(context.getClusterState(), turn.node)) return;
   const error = await catchTransientError(async () => {
     // Reading the cluster journals the moves that it shows.
     const cluster = awaitsReturn ? await waitForContainers(turn.node, context) : (await refreshClusterState(context)).cluster;

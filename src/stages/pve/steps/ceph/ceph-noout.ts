@@ -1,4 +1,6 @@
 /** Sets Ceph's `noout` flag while a node reboots or its OSDs restart, so that Ceph does not rebalance its data. */
+import { CommandFailedError } from '../../../../clients/core/command.ts';
+import { hasLeftCluster } from '../../../../model/cluster/cluster-state.ts';
 import { runQuery } from '../../../../clients/core/query.ts';
 import { PauseError, type PauseCode } from '../../../../model/run/pause.ts';
 import { listNooutTargets, type TemporaryChange } from '../../../../model/run/temporary-change.ts';
@@ -66,10 +68,17 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
 export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
   run: async ({ node }, _remembered, context) => {
     const change = findNooutChange(node, context);
-    if (change !== undefined) await setCephNoout(getLocalShell(context), listNooutTargets(change), 'unset');
+    if (change === undefined) return;
+    await setCephNoout(getLocalShell(context), listNooutTargets(change), 'unset').catch(async (error: unknown) => {
+      // Ceph answers EINVAL for a CRUSH bucket or OSD that was removed together with its node.
+      if (!(error instanceof CommandFailedError && error.answer.exitCode === 22 && hasLeftCluster(context.getClusterState(), node)))
+        throw error;
+      await context.record({ type: 'change.reverted', change, detail: 'its node has left the cluster' });
+    });
   },
   probe: async ({ node }, _remembered, context) => {
     const change = findNooutChange(node, context);
+    if (change === undefined && hasLeftCluster(context.getClusterState(), node)) return { yes: true };
     if (change === undefined) return { yes: true, detail: 'noout was already set before the run, so it is kept' };
     if (await confirmNooutUnset(change, context)) return { yes: true };
     const advice = cmd`ceph osd unset-group noout ${posixQuoteAll(listNooutTargets(change))}`;

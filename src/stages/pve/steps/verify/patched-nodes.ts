@@ -11,7 +11,7 @@ import { formatKernelRollbackAdvice, formatSuspectPackages } from '../../../../g
 import { judgeNodeHealth } from '../../../../gates/node-health/node-health.ts';
 import type { NodeHealthQuestion } from '../../../../gates/node-health/comparison.ts';
 import { observeNodeInCluster, toUnchangedNode } from '../../../../gates/node-health/watched-nodes.ts';
-import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { hasLeftCluster, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { formatFirstErrors } from '../../../../model/kernels/kernel-messages.ts';
 import type { NodeHealthArea, NodeHealthVerdict, NodeObservation, NodeProblem } from '../../../../model/cluster/node-health.ts';
 import { redundancyStatusCommands } from '../../../../model/storage/storage-redundancy.ts';
@@ -56,7 +56,7 @@ interface JudgedNode extends PatchedNode {
 function listPatchedNodes(known: Partial<Pick<ClusterState, 'updateTrials' | 'nodes'>>, context: RunContext): readonly PatchedNode[] {
   const { steps, run, nodesDone } = context.state();
   return [...steps.values()].flatMap(({ step, status }) => {
-    if (step.kind !== 'rejoin' || status !== 'done') return [];
+    if (step.kind !== 'rejoin' || status !== 'done' || hasLeftCluster(context.getClusterState(), step.node)) return [];
     const { node, before: baseline } = step;
     const reboot = steps.get(buildNodeStepId(node, 'reboot'));
     const kernel = reboot?.status === 'done' ? reboot.kernel : undefined;
