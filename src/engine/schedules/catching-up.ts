@@ -1,4 +1,6 @@
-/** Finds the machines that a person has patched since a schedule left work undone. */
+/** Finds the machines that other runs have patched since a schedule left work undone. */
+import type { Config } from '../../config/schema.ts';
+import type { RunSchedule } from '../../model/schedules/run-schedule.ts';
 import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { getTurnOutcome } from '../outcome/outcome.ts';
@@ -16,13 +18,30 @@ export async function listMachinesPatchedByHand(
   sinceMs: number,
   onlyReboots: boolean,
 ): Promise<readonly string[]> {
-  const patched: string[] = [];
-  for (const header of headers) {
-    if (findScheduleOfRun(header) !== undefined || (header.beganAtMs ?? 0) <= sinceMs) continue;
-    const stored = await readRun(store, header.run);
-    if (stored.readable) patched.push(...listPatchedMachines(stored.state, onlyReboots));
+  const manual = headers.filter((header) => findScheduleOfRun(header) === undefined);
+  return (await readRunsSince(store, manual, sinceMs)).flatMap((state) => listPatchedMachines(state, onlyReboots));
+}
+
+/** Also counts the runs of other schedules, unless they install or restart less than the one with these settings. */
+export async function listMachinesPatchedSince(
+  store: StateStore,
+  headers: readonly RunHeader[],
+  sinceMs: number,
+  own: Pick<Config, 'upgrade' | 'reboot'>,
+): Promise<readonly string[]> {
+  const doesAsMuch = ({ upgrade = 'full', reboot = own.reboot }: Partial<RunSchedule> = {}): boolean =>
+    ['full', own.upgrade].includes(upgrade) && (reboot !== 'never' || own.reboot === 'never');
+  const runs = await readRunsSince(store, headers, sinceMs);
+  return runs.flatMap((state) => (doesAsMuch(state.schedule) ? listPatchedMachines(state, own.upgrade === 'none') : []));
+}
+
+async function readRunsSince(store: StateStore, headers: readonly RunHeader[], sinceMs: number): Promise<readonly RunState[]> {
+  const runs: RunState[] = [];
+  for (const { run, beganAtMs = 0 } of headers) {
+    const stored = beganAtMs > sinceMs ? await readRun(store, run) : undefined;
+    if (stored?.readable === true) runs.push(stored.state);
   }
-  return patched;
+  return runs;
 }
 
 function listPatchedMachines(state: RunState, onlyReboots: boolean): readonly string[] {
@@ -35,6 +54,6 @@ function listPatchedMachines(state: RunState, onlyReboots: boolean): readonly st
 }
 
 /** An empty list of remaining machines means that they are unknown, because the run had no plan yet. */
-export function isCaughtUp(remaining: readonly string[], patchedByHand: readonly string[]): boolean {
-  return remaining.length > 0 && remaining.every((title) => patchedByHand.includes(title));
+export function isCaughtUp(remaining: readonly string[], patched: readonly string[]): boolean {
+  return remaining.length > 0 && remaining.every((title) => patched.includes(title));
 }

@@ -25,9 +25,11 @@ import { noScheduleFinding } from './missed-starts.ts';
 import { listRetries, readCompletedMachines } from './retries.ts';
 import type { ScheduleEnvironment } from './timer-state.ts';
 import { findMachineRecord, listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
+import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { listDueMachines } from '../outcome/work-due.ts';
 import { readMachineRecords } from '../records/record-store.ts';
-import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
+import { isCaughtUp, listMachinesPatchedSince } from './catching-up.ts';
 import { isTimerWithoutSchedule } from './update-queue.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
 import { readScheduleHolds } from './schedule-holds.ts';
@@ -65,11 +67,18 @@ export async function readScheduleStatuses(
     const firstSeenAtMs = Math.min(runs[0]?.beganAtMs ?? Infinity, schedulesSinceMs[name] ?? Infinity);
     const remaining = lastRun === undefined ? [] : listRemainingMachines(lastRun);
     const hasRemaining = lastRun !== undefined && remaining.length > 0;
-    const byHand = hasRemaining ? await listMachinesPatchedByHand(store, headers, lastRun.beganAtMs, own.upgrade === 'none') : [];
+    const patchedSince = hasRemaining ? await listMachinesPatchedSince(store, headers, lastRun.beganAtMs, own) : [];
     const hasDoubt = lastRun?.warnings.some(({ isDoubt }) => isDoubt === true) === true;
     const records = hasRemaining || hasDoubt ? await readMachineRecords(store) : [];
-    const servedAtMs = isCaughtUp(remaining, byHand) ? lastRun?.lastAtMs : lastSuccessAtMs;
-    const dueSinceMs = Math.max(servedAtMs ?? firstSeenAtMs, lastFullSuccess?.lastAtMs ?? -Infinity);
+    const summary = lastRun && summarizeRun(markIfInterrupted(lastRun, isServiceActive), patchedSince, records);
+    const resolved = summary?.unpatched?.flatMap(({ subject, isResolved }) => (isResolved === true ? subject : [])) ?? [];
+    const servedAtMs = isCaughtUp(remaining, [...patchedSince, ...resolved]) ? lastRun?.lastAtMs : lastSuccessAtMs;
+    const start = await readLastFailedStart(store, config, name, unreported);
+    const isMadeUpFor =
+      start?.state === 'refused' &&
+      ((lastFullSuccess?.beganAtMs ?? -Infinity) > start.atMs ||
+        (lastRun !== undefined && isCaughtUp(listMachines(lastRun), await listMachinesPatchedSince(store, headers, start.atMs, own))));
+    const dueSinceMs = Math.max(servedAtMs ?? firstSeenAtMs, lastFullSuccess?.lastAtMs ?? -Infinity, isMadeUpFor ? start.atMs : -Infinity);
     const holds = await readScheduleHolds(store, name);
     const findNextMs = (afterMs: number): number => findNextStartMs(times, config.time_zone, afterMs) ?? Infinity;
     const dueAtMs = Number.isFinite(dueSinceMs) ? findFirstUnheldMs(undefined, findNextMs(dueSinceMs), findNextMs, holds) : Infinity;
@@ -86,8 +95,6 @@ export async function readScheduleStatuses(
         )
       : undefined;
     const requiresApproval = triggerRequiresPlanApproval({ kind: 'timer' }, own);
-    const start = await readLastFailedStart(store, config, name, unreported);
-    const isMadeUpFor = start?.state === 'refused' && (lastFullSuccess?.beganAtMs ?? -Infinity) > start.atMs;
     return {
       name,
       times,
@@ -105,7 +112,7 @@ export async function readScheduleStatuses(
         holds: holds.length === 0 ? undefined : holds,
         resumesAtMs: Number.isFinite(resumesAtMs) ? resumesAtMs : undefined,
         queuedSinceMs: queue.waiting.find((entry) => entry.name === name)?.dueAtMs,
-        lastRun: lastRun && summarizeRun(markIfInterrupted(lastRun, isServiceActive), byHand, records),
+        lastRun: summary,
         lastSuccessAtMs,
         staleAtMs: Number.isFinite(dueAtMs) ? getStaleTimeMs(dueAtMs, lastRun, runConfig, holds) : undefined,
         approval: requiresApproval ? await readApproval(store, name) : undefined,
@@ -174,10 +181,19 @@ function listRemainingMachines(state: RunState): readonly string[] {
   return state.phase === 'finished' ? faulty : [...faulty, ...listDueMachines(state)];
 }
 
+/** Lists the machines that a schedule covers, as far as one of its runs shows. */
+function listMachines({ plan, completedMachines = [] }: RunState): readonly string[] {
+  const { nodePlans = [], machines = [], skippedMachines = [] } = plan ?? {};
+  const skipped = skippedMachines.filter((skip) => skip.isExpected !== true || skip.isReserved === true || isSkippedAsUpToDate(skip));
+  return [...completedMachines, ...[...nodePlans, ...machines].map(({ node }) => node), ...skipped.map(({ subject }) => subject)];
+}
+
 /** A reserved machine never had an open problem. */
 function hasProblemEnded(title: string, state: RunState, records: readonly MachineRecord[]): boolean {
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => subject === title && isReserved === true) === true) return false;
   const record = findMachineRecord(records, title);
+  // A deleted guest loses its record.
+  if (record === undefined && parseGuestTitle(title) !== undefined) return true;
   // Damage that only the final check has found leaves no unfinished work.
   const unfinished = record && (record.unfinished ?? (isUnhealthyAtEnd(title, state) ? [] : undefined));
   return unfinished?.length === 0 && listUnpassedTurns(record).length === 0;
@@ -188,9 +204,9 @@ function hasDoubtEnded(title: string, state: RunState, records: readonly Machine
   return findDoubt(title, state) !== undefined && record !== undefined && listUnpassedTurns(record).length === 0;
 }
 
-function summarizeRun(state: RunState, patchedByHand: readonly string[], records: readonly MachineRecord[]): LastScheduleRun {
+function summarizeRun(state: RunState, patchedSince: readonly string[], records: readonly MachineRecord[]): LastScheduleRun {
   const unpatched = (state.phase === 'finished' ? listUnpatchedMachines(state) : []).map((machine) =>
-    patchedByHand.includes(machine.subject) || (machine.preventsSuccess ? hasProblemEnded : hasDoubtEnded)(machine.subject, state, records)
+    patchedSince.includes(machine.subject) || (machine.preventsSuccess ? hasProblemEnded : hasDoubtEnded)(machine.subject, state, records)
       ? { ...machine, isResolved: true as const }
       : machine,
   );
@@ -198,7 +214,7 @@ function summarizeRun(state: RunState, patchedByHand: readonly string[], records
     run: state.run,
     outcome: getRunOutcome(state),
     atMs: state.lastAtMs,
-    ...omitUndefined({ postponed: isRunOver(state) && !isCaughtUp(listDueMachines(state), patchedByHand) ? state.postponed : undefined }),
+    ...omitUndefined({ postponed: isRunOver(state) && !isCaughtUp(listDueMachines(state), patchedSince) ? state.postponed : undefined }),
     ...(hadNothingToDo(state) ? { hadNothingToDo: true } : {}),
     ...(unpatched.length === 0 ? {} : { unpatched }),
   };
