@@ -19,6 +19,11 @@ import {
 } from '../../ports/http.ts';
 import type { ServerAddress } from '../../ports/net.ts';
 
+declare module 'net' {
+  /** Node.js has had this since 18.18, but the types for release 18 lack it. */
+  function setDefaultAutoSelectFamilyAttemptTimeout(timeoutMs: number): void;
+}
+
 /**
  * Node.js 20 gives up each address of a server but the last after 250 ms, which a distant one cannot meet. This limit covers a handshake
  * that loses two packets, and leaves a notification time for the second address if the first is silent.

@@ -166,6 +166,6 @@ test('reaches a server whose handshake takes a second, although its IPv6 address
     Atomics.notify(gate, 0);
     process.nextTick(() => (all === true ? done(null, addresses) : done(null, '127.0.0.1', 4)));
   });
-  const { body } = await http.send({ method: 'GET', url: `http://ntfy.example.org:${port}/`, deadlineMs: 10_000 });
+  const { body } = await http.send({ method: 'GET', url: `http://ntfy.example.org:${port}/`, deadlineMs: 10_000, effect: 'reads' });
   assert.equal(body, 'arrived');
 });
