@@ -79,7 +79,7 @@ const environment: CliEnvironment = {
   connect: async (globals, config, scope) => {
     assertRoot();
     const { connect } = await import('./connect.ts');
-    const caller = globals.caller ?? (environment.startedByTimer ? 'the timer' : await identifyInvokingUser(process.env));
+    const caller = globals.caller ?? (environment.startedByTimer === false ? await identifyInvokingUser(process.env) : 'the timer');
     const receivers = await loadReceivers(scope === 'records-without-secrets' ? configSchema.parse({}) : config);
     return connect(globals, config, scope, receivers, {
       version,

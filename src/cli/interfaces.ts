@@ -83,7 +83,7 @@ export interface CliEnvironment {
   /** True if both stdin and stdout are terminals. The CLI never prompts otherwise. */
   readonly interactive: boolean;
   /** True if a systemd timer started this process. The timer never resumes a run that is waiting for the operator. */
-  readonly startedByTimer: boolean;
+  readonly startedByTimer: boolean | 'possibly';
   readonly clock: Clock;
   /** Work that takes longer than this is reported. It is missing if nobody waits for this process, as in the hourly update of the metrics. */
   readonly progressDelayMs?: number;

@@ -24,6 +24,11 @@ export function hasNamedSchedules({ schedules }: Pick<Config, 'schedules'>): boo
   return Object.keys(schedules).length > 0;
 }
 
+/** The packaged time of the timer does not count, because nobody has chosen it. */
+export function hasSchedule(config: Pick<Config, 'schedule' | 'schedules'>): boolean {
+  return config.schedule.length > 0 || hasNamedSchedules(config);
+}
+
 /**
  * Lists the schedules in the order in which they run if they coincide. The default schedule comes first. It is left out if there are named
  * schedules and the top-level `schedule` is not set.

@@ -33,7 +33,7 @@ test('does not attribute a manual start to the timer, even if systemd still name
   assert.equal(await by(5_000_000, 0), true);
   assert.equal(await by(5_000_000, 60_000_000), false);
   assert.equal(await by(90_000_000, 60_000_000), true);
-  assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, false, () => Promise.reject(new Error('no bus'))), true);
+  assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, false, () => Promise.reject(new Error('no bus'))), 'possibly');
 });
 
 test('attributes each request to its own caller, not to the previous one', async () => {
@@ -119,10 +119,10 @@ function readAfterTimerRestart(stoppedUs: number) {
   return (unit: string, _kind: string, property: string) => Promise.resolve(times[`${unit} ${property}`] ?? 0);
 }
 
-test('counts a start as scheduled if the timer was restarted around that time', async () => {
+test('counts a start as possibly scheduled if the timer was restarted around that time', async () => {
   const env = { TRIGGER_UNIT: 'proxroll.timer', TRIGGER_TIMER_MONOTONIC_USEC: '5000000' };
-  assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(25 * hourUs + 300_000)), true);
-  assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(25 * hourUs - 20_000_000)), true);
+  assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(25 * hourUs + 300_000)), 'possibly');
+  assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(25 * hourUs - 20_000_000)), 'possibly');
   assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(24 * hourUs)), false);
 });
 

@@ -13,6 +13,8 @@ import { combineRunListeners, createNotificationListener } from '../../src/cli/a
 import { createCliActions } from '../../src/cli/actions/cli-actions.ts';
 import { formatSecretProblem, createNotificationReceiverSet } from '../../src/cli/actions/notifications/loaded-receivers.ts';
 import { isMetricsFileWanted } from '../../src/config/metrics-request.ts';
+import { hasSchedule } from '../../src/config/schedules.ts';
+import { requesterPath } from '../../src/engine/requests/requester.ts';
 import { parseConfigText } from '../../src/config/load.ts';
 import { parseWebUiActionResult, type WebUiAction, type WebUiActionResult } from '../../src/web/page-actions.ts';
 import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSourceReader } from '../../src/config/secrets.ts';
@@ -169,9 +171,9 @@ export class SimulatedProgram {
     this.#config = text;
   }
 
-  /** Simulates `systemctl start proxroll`, and waits until the run ends or needs the operator. */
+  /** Starts the service, and waits until the run ends or needs the operator. */
   async runs(argv?: readonly string[]): Promise<ExitCode> {
-    const agent = this.#start(argv);
+    const agent = this.#startOnRequest(argv);
     try {
       return await this.drive(agent.done);
     } finally {
@@ -181,12 +183,12 @@ export class SimulatedProgram {
 
   /** Starts the service and returns at once, so that commands can be typed while it works. */
   startsInBackground(): void {
-    this.#carried = this.#start();
+    this.#carried = this.#startOnRequest();
   }
 
   /** Starts the service, and returns whether the condition was met before it ended. It then goes on working in the background. */
   runsUntil(argv: readonly string[], condition: Promise<void>): Promise<boolean> {
-    this.#carried = this.#start(argv);
+    this.#carried = this.#startOnRequest(argv);
     return this.drive(Promise.race([condition.then(() => true), this.#carried.done.then(() => false)]));
   }
 
@@ -199,6 +201,14 @@ export class SimulatedProgram {
   /** Waits for the service that a command has started. */
   async ends(): Promise<ExitCode | undefined> {
     return this.#carried === undefined ? undefined : this.drive(this.#carried.done);
+  }
+
+  /** A person types `systemctl start proxroll`. With schedules that is no request for a run, so they leave one as `proxroll run` does. */
+  #startOnRequest(argv?: readonly string[]): SimAgent<ExitCode> {
+    const loaded = this.#loadConfig();
+    if (!this.startedByTimer && 'config' in loaded && hasSchedule(loaded.config) && !this.disk.files.has(requesterPath))
+      this.disk.files.set(requesterPath, '\n\n');
+    return this.#start(argv);
   }
 
   #start(argv: readonly string[] = ['run', '--service']): SimAgent<ExitCode> {

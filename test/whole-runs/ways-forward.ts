@@ -232,6 +232,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   'foreign.unparsable': { repair: 'Run that command yourself' },
   'window.closed': [{ scenario: 'window-closes-before-the-last-node', commands: [/proxroll resume --now/] }],
   'run.deadline': [{ scenario: 'run-deadline', setting: 'deadlines.run: 120', isOwnValue: true }],
+  'schedule.late': { repair: 'Wait for the next scheduled run' },
   'cluster.held': { repair: 'Wait for the first scheduled run after the hold' },
   'service.killed': { repair: 'If the node is short of memory, move a guest away' },
   'lock.lost': { repair: 'make sure that no other run is in progress' },

@@ -1,10 +1,11 @@
 /**
  * The `schedules` proof lets the real systemd fire two named schedules, after an upgrade from the previous release with the timer on.
  *
- * One falls due while the other reboots the node, and later both are due at once. Each must patch only its targets, and a manual start
- * afterwards must belong to neither.
+ * One falls due while the other reboots the node, and later both are due at once. Each must patch only its targets. Starting the unit
+ * by hand must patch nothing while there are schedules, and everything once they are removed.
  */
 import { writeFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import { join } from 'node:path';
 import { MiB } from '../../../sim/world/spec.ts';
 import type { LabRequest } from '../../cli/request.ts';
@@ -55,6 +56,7 @@ export async function proveSchedules(labRun: LabRun, { deb, suite, previous }: L
   verdicts.push(
     expectEqual('only the guest that is a target has its new package', versions, [getShopVersion('v2'), getShopVersion('v1')]),
     ...(await verifyStartsAfterReboot(cluster)),
+    ...(await verifyStartWithSchedules(cluster)),
     ...(await verifyManualStart(cluster)),
   );
   printSection('journalctl', await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl -u "proxroll*" --no-pager --output=short'));
@@ -109,8 +111,32 @@ async function verifyStartsAfterReboot(cluster: LabCluster): Promise<readonly Ve
   ];
 }
 
+/** New times restart the timer, which then forgets when it has fired. The guest that no schedule covers still has its update. */
+async function verifyStartWithSchedules(cluster: LabCluster): Promise<readonly Verdict[]> {
+  const restart = async (requirement: string): Promise<Verdict> => {
+    await runAsOperatorOrThrow(cluster, 'systemctl restart proxroll');
+    await waitForServiceEnd(cluster);
+    const { stdout } = await captureAsOperator(
+      cluster,
+      'journalctl --output=cat _SYSTEMD_INVOCATION_ID=$(journalctl -u proxroll -t proxroll -n 1 --output=cat --output-fields=_SYSTEMD_INVOCATION_ID)',
+    );
+    const runs = await readRunJournals(cluster.node('pve1'));
+    return createVerdict(requirement, [
+      ...(runs.length === 4 ? [] : [`there are ${runs.length} runs`]),
+      ...findMissingText(stdout, /no schedule is due; to patch now: proxroll run$/m),
+    ]);
+  };
+  const plain = await restart('with schedules, systemctl restart patches nothing, and its log names proxroll run');
+  const time = formatTime(Date.now() + 12 * 60 * minuteMs);
+  await saveConfig(cluster, { schedule: `daily ${time}` }, time);
+  return [plain, await restart('nor does it right after the times have been changed')];
+}
+
 /** systemd keeps `TRIGGER_UNIT` for every later start, so a manual start could be mistaken for the next turn of a schedule. */
 async function verifyManualStart(cluster: LabCluster): Promise<readonly Verdict[]> {
+  await saveConfig(cluster, {});
+  // Until the service has ended once more, a start within two minutes of the timer's restart could be the timer's.
+  await delay(2 * minuteMs + 5000);
   await runServiceToEnd(cluster);
   const runs = (await waitForEndedRuns(cluster, 5)).slice(4);
   const { stdout: units } = await captureAsOperator(
@@ -119,7 +145,7 @@ async function verifyManualStart(cluster: LabCluster): Promise<readonly Verdict[
   );
   return [
     expectEqual(
-      'a manual start afterwards belongs to no schedule, and patches the rest',
+      'without schedules, systemctl start patches the rest',
       runs.map(({ summary }) => summary),
       ['operator none: ct 120 (till)'],
     ),
@@ -131,22 +157,29 @@ function getMinuteAfter(delayMs: number): number {
   return Math.ceil((Date.now() + delayMs) / minuteMs) * minuteMs;
 }
 
-/** Only saves the file, and waits until the timer has the new times. */
-async function saveSchedules(cluster: LabCluster, nodeMs: number, wikiMs: number, others: object = {}): Promise<void> {
-  const formatTime = (ms: number) => new Date(ms).toISOString().slice(11, 16);
+function formatTime(ms: number): string {
+  return new Date(ms).toISOString().slice(11, 16);
+}
+
+function saveSchedules(cluster: LabCluster, nodeMs: number, wikiMs: number, others: object = {}): Promise<void> {
+  const schedules = {
+    node: { schedule: `daily ${formatTime(nodeMs)}`, stages: ['nodes'] },
+    wiki: { schedule: `daily ${formatTime(wikiMs)}`, targets: [110] },
+  };
+  return saveConfig(cluster, { schedules, ...others }, formatTime(wikiMs));
+}
+
+/** Only saves the file, and waits until the timer has this time, by default the packaged one. */
+async function saveConfig(cluster: LabCluster, settings: object, time = '04:00'): Promise<void> {
   const config = {
     time_zone: 'UTC',
     guests: { policy: 'shutdown', patch: { 110: { name: 'wiki', snapshot: false }, 120: { name: 'till', snapshot: false } } },
-    schedules: {
-      node: { schedule: `daily ${formatTime(nodeMs)}`, stages: ['nodes'] },
-      wiki: { schedule: `daily ${formatTime(wikiMs)}`, targets: [110] },
-    },
-    ...others,
+    ...settings,
   };
   await runAsOperatorOrThrow(
     cluster,
     `cd /etc/proxroll; echo '${JSON.stringify(config)}' >config.new; mv config.new config.yaml
-timeout 60 sh -c 'until systemctl show proxroll.timer -p TimersCalendar | grep -q "${formatTime(wikiMs)}:00 UTC"; do sleep 0.5; done'
+timeout 60 sh -c 'until systemctl show proxroll.timer -p TimersCalendar | grep -q "${time}:00"; do sleep 0.5; done'
 proxroll config check`,
   );
 }

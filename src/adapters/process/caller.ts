@@ -43,8 +43,8 @@ const maxStartDelayUs = 120_000_000;
  * started a service, systemd sets the variable to that timer for every later start, whether by hand or by another timer. Source:
  * `unit_start` in src/core/unit.c of systemd 257, confirmed by testing.
  *
- * A start of unknown origin counts as the timer's, unless a command has requested one. That is the safe choice, because the timer keeps to
- * its schedule's targets and approval, and never resumes a run that is waiting for the administrator.
+ * A start of unknown origin is `possibly` the timer's, unless a command has requested one. That is the safe choice, because the timer keeps
+ * to its schedule's targets and approval, and never resumes a run that is waiting for the administrator.
  *
  * @param isRequested True if a proxroll command has asked for a start of the service.
  * @param read Reads a systemd timestamp, in microseconds since boot.
@@ -53,7 +53,7 @@ export async function wasStartedByTimer(
   env: Readonly<Record<string, string | undefined>>,
   isRequested: boolean,
   read: ReadUnitTimestamp = readUnitTimestamp,
-): Promise<boolean> {
+): Promise<boolean | 'possibly'> {
   const timer = env['TRIGGER_UNIT'];
   if (timer === undefined) return false;
   const timers = [...new Set([timer, 'proxroll.timer', 'proxroll-queue.timer'])];
@@ -64,12 +64,12 @@ export async function wasStartedByTimer(
   ]).catch(() => undefined);
   // This is read last, so that it includes a restart of the timer that has cleared one of the answers above.
   const timerStoppedUs = await read('proxroll.timer', 'Unit', 'ActiveExitTimestampMonotonic').catch(() => undefined);
-  if (times === undefined) return !isRequested;
+  if (times === undefined) return !isRequested && 'possibly';
   const [previousEndUs, startUs, triggersUs] = times;
   if ([...triggersUs, Number(env['TRIGGER_TIMER_MONOTONIC_USEC'] ?? 0)].some((us) => us > previousEndUs)) return true;
   // A timer forgets its last trigger when it is started again, as `config apply` does. Source: `timer_start` in src/core/timer.c.
   const mayHaveForgotten = timerStoppedUs === undefined || timerStoppedUs > Math.max(previousEndUs, startUs - maxStartDelayUs);
-  return mayHaveForgotten && !isRequested;
+  return mayHaveForgotten && !isRequested && 'possibly';
 }
 
 /** Returns the service, object and interface under which systemd offers a unit's properties on the bus. */

@@ -5,6 +5,8 @@ import { deleteRunRequest, deleteUnusedRunRequest } from '../../engine/service-o
 import type { RunOptions } from '../../engine/run-execution/execute-run.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { localLockHolderDescription, startOrResumeRun } from '../../engine/start-and-resume/start-or-resume.ts';
+import { isLimitedToDueWork } from '../../engine/start-and-resume/direct-start.ts';
+import type { Requester } from '../../engine/requests/requester.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { findUnfinishedRun } from '../../engine/stored-runs/stored-runs.ts';
 import type { StateStore } from '../../ports/store.ts';
@@ -18,20 +20,27 @@ import { cmd } from '../../model/text/rich-text.ts';
 
 export async function executeRunInProcess(
   runtime: Runtime,
-  options: StartRunOptions,
+  given: StartRunOptions,
   {
     stop,
     requested,
     requester,
+    caller,
     listener,
     redact,
     warn,
   }: Pick<CliActionDependencies, 'listener' | 'redact' | 'warn'> & {
     readonly stop: AbortSignal;
     readonly requested: Pick<RunOptions, 'stages' | 'rebootOnly'>;
-    readonly requester: Pick<RunOptions, 'by' | 'reason' | 'isDirectStart' | 'refreshed' | 'run'>;
+    /** It is missing unless a command has started the service. */
+    readonly requester: Requester | undefined;
+    readonly caller: string | undefined;
   },
 ): Promise<RunCommandOutcome> {
+  const isDirectStart = given.trigger.kind === 'operator' && requester === undefined;
+  const isDueOnly = isDirectStart && (await isLimitedToDueWork(runtime, selectsWork(given, requested)));
+  const options: StartRunOptions = isDueOnly ? { ...given, trigger: { kind: 'timer', isDirectStart } } : given;
+  const origin = requester ?? (caller === undefined ? { isDirectStart: true as const } : { by: caller });
   const writeReport = async (run: string): Promise<void> => {
     const written = await writeReportFiles(runtime.ports.store, run, redact);
     options.onReport?.(written);
@@ -43,7 +52,7 @@ export async function executeRunInProcess(
       only: options.nodes,
       trigger: options.trigger,
       // A command whose start came to nothing may have left its user and reason behind.
-      ...(options.trigger.kind === 'timer' ? { by: 'the timer' } : requester),
+      ...(given.trigger.kind === 'timer' ? { by: 'the timer' } : origin),
       ...omitUndefined({ targets: options.targets, schedule: options.schedule, onWait: options.onWait }),
       stop,
       onEvent: (entry, state) => {
@@ -82,6 +91,14 @@ export async function executeRunInProcess(
   if (outcome.kind !== 'finished' || getRunOutcome(outcome.state) !== 'finished') return outcome;
   const { plan } = outcome.state;
   return plan !== undefined && isEmptyPlan(plan) ? { kind: 'nothing-to-do', findings: [], plan } : outcome;
+}
+
+function selectsWork(
+  { nodes, targets = [], schedule, trigger }: StartRunOptions,
+  { stages = [], rebootOnly }: Pick<RunOptions, 'stages' | 'rebootOnly'>,
+): boolean {
+  const { kind: _kind, ...wishes } = trigger;
+  return [nodes, targets, stages, Object.keys(wishes)].some(({ length }) => length > 0) || (schedule ?? rebootOnly) !== undefined;
 }
 
 /** `proxroll resume` refuses a drained node, and a run whose journal cannot be read. The error that is being reported says why. */

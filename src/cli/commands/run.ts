@@ -158,9 +158,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
     throw new CommandRefusedError(
       `not started: ${json === true ? '--json cannot ask for confirmation' : 'confirmation requires an interactive terminal'}`,
       '',
-      (session.globals.targets ?? session.globals.schedule) === undefined
-        ? rich`to start the run without confirmation, use ${cmd`proxroll run --yes`} or ${cmd`systemctl start proxroll`}`
-        : rich`to start the run without confirmation: ${cmd`${formatProxrollCommand('run', session.buildRunRequest(node))} --yes`}`,
+      rich`to start the run without confirmation: ${cmd`${formatProxrollCommand('run', session.buildRunRequest(node))} --yes`}`,
     );
   }
   const actions = await session.connect();

@@ -3,7 +3,7 @@
  * only once. Its flag can still turn it into a "yes".
  */
 import { listSelectingKeys } from '../../config/guest-patching.ts';
-import { listSchedules } from '../../config/schedules.ts';
+import { hasSchedule, listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Paragraph } from './addition.ts';
 import type { SiteSurvey } from './site-survey.ts';
@@ -51,10 +51,6 @@ export function lacksGuestSchedule(survey: SiteSurvey): boolean {
   const { config } = survey.site;
   const wasDeclined = wasAnswered(answerKeys.nights, survey) && !Object.hasOwn(config.schedules, 'nightly');
   return !hasSchedule(config) || (wasDeclined && config.schedule.length === 0);
-}
-
-export function hasSchedule({ schedule, schedules }: Config): boolean {
-  return schedule.length + Object.keys(schedules).length > 0;
 }
 
 /** The packaged time of the timer does not count, because nobody has chosen it. */

@@ -1,7 +1,8 @@
 /** Implements `run --service`, which executes the run in this process and logs each event with a journald priority. */
 import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import { pluralize } from '../../model/text/format.ts';
-import type { OperatorTrigger } from '../../gates/admission/admission.ts';
+import { hasSchedule } from '../../config/schedules.ts';
+import type { OperatorTrigger, RunTrigger } from '../../gates/admission/admission.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { formatHoldStatus } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { describeEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
@@ -41,7 +42,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
 /** If systemd cannot say, the start counts as a scheduled one. Otherwise a broken bus would end all scheduled runs. */
 async function isStartForMissedTime(session: CliSession): Promise<boolean> {
   const { environment } = session;
-  const timer = environment.startedByTimer ? await environment.openTimer?.() : undefined;
+  const timer = environment.startedByTimer === false ? undefined : await environment.openTimer?.();
   try {
     return (await timer?.isStartForMissedTime()) ?? false;
   } catch (error) {
@@ -64,6 +65,13 @@ async function logWaitingSchedules(session: CliSession, actions: CliActions): Pr
   }
 }
 
+/** Saving new times restarts the timer, so the `systemctl restart` that follows looks like its start. That must not make a schedule due. */
+async function chooseTrigger(session: CliSession, operator: OperatorTrigger): Promise<RunTrigger> {
+  const { startedByTimer } = session.environment;
+  if (startedByTimer === false) return operator;
+  return startedByTimer === 'possibly' && hasSchedule(await session.config()) ? { kind: 'timer', isDirectStart: true } : { kind: 'timer' };
+}
+
 async function executeAndLog(
   session: CliSession,
   actions: CliActions,
@@ -78,7 +86,7 @@ async function executeAndLog(
     nodes,
     targets: session.globals.targets,
     schedule: session.globals.schedule,
-    trigger: session.environment.startedByTimer ? { kind: 'timer' } : operator,
+    trigger: await chooseTrigger(session, operator),
     dryRun: false,
     onWait: (findings, remainingMs) => {
       const text = formatScheduledRunWaitMessage(findings, remainingMs);
@@ -176,7 +184,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
     case 'not-due':
       return {
         level: 'info',
-        text: `nothing was started: ${outcome.heldSchedule === undefined ? 'no schedule is due' : `schedule ${outcome.heldSchedule} is on hold`}`,
+        text: `nothing was started: ${outcome.heldSchedule === undefined ? 'no schedule is due' : `schedule ${outcome.heldSchedule} is on hold`}; to patch now: proxroll run${formatScheduleOption(outcome.heldSchedule)}`,
       };
     case 'dry-run':
       return { level: 'info', text: `this was a dry run, so the following was not executed: ${outcome.refused}` };

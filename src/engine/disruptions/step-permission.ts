@@ -21,6 +21,7 @@ import { findDependencyObstacle } from './disruption-gate.ts';
 import { beginStepDisruptions } from './disruptions.ts';
 import { waitForObstaclesToClear, type Obstacle } from './obstacles.ts';
 import { assertWindowOpen } from '../time-budget/time-left.ts';
+import { assertNotTooLate } from '../time-budget/late-start.ts';
 import { admitGuestsOfStep } from '../approval/admit-step.ts';
 import { recordLateGuestBaselines } from '../health/recovery-gate.ts';
 import { isDisruptiveStep } from '../../model/plan/step-disruption.ts';
@@ -131,7 +132,9 @@ async function assertNotHalted(step: Step, conditions: StepConditions, context: 
   await throwIfPauseOrCancelRequested(`the next step is "${title}"`, withAllowedRequests(conditions, context));
   // The process is also stopped when it loses the cluster lock. It still undoes its changes, but must not begin anything new.
   if (conditions.requests === 'pause-and-cancel' && context.stop.aborted) throw new ProcessStoppedError(step);
-  if (conditions.needsOpenWindow) assertWindowOpen(`the step "${title}" was not started`, context);
+  if (!conditions.needsOpenWindow) return;
+  assertWindowOpen(`the step "${title}" was not started`, context);
+  assertNotTooLate(step.node, context);
 }
 
 function hasDisruptionBegun(machine: string, context: RunContext): boolean {

@@ -1,16 +1,16 @@
 /** Decides how long a start may wait for its turn, and explains the starts that begin no run. */
-import { findSchedule, hasNamedSchedules, packagedTime } from '../../config/schedules.ts';
+import { findSchedule, hasSchedule, packagedTime } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { defaultScheduleName, formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import { describeHoldingRun, type HoldingRun, type MissedStart } from '../../model/schedules/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import { getConfiguredWindowStatus } from '../time-budget/time-left.ts';
+import { maxStartDelayHours } from '../time-budget/late-start.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 import type { LastRunStartAttempt } from '../stored-runs/last-start.ts';
 
-export const maxWaitHours = 4;
 /** A reboot of this node takes less time than this. After a longer silence, the node or the service has been off. */
 const maxSilenceMs = 30 * 60_000;
 
@@ -43,7 +43,9 @@ export function findExpiryCause(
   if (start.dueAtMs > freshSinceMs) return undefined;
   if (windowEndMs !== undefined) return 'its window closed before its turn came';
   if (nowMs - lastActiveMs > maxSilenceMs) return 'this node or proxroll.service was down';
-  return nowMs - start.dueAtMs > maxWaitHours * 3_600_000 ? `another run was still working after ${maxWaitHours} hours` : undefined;
+  return nowMs - start.dueAtMs > maxStartDelayHours * 3_600_000
+    ? `another run was still working after ${maxStartDelayHours} hours`
+    : undefined;
 }
 
 export function describeMissedStart(start: QueuedStart, cause: string, config: Config, holdingRun?: HoldingRun): MissedStart {
@@ -74,7 +76,7 @@ export function describeUnmatchedStart(atMs: number): Finding {
 
 /** Without any schedule, the timer returns to its packaged time. Somebody who has removed the last one has not asked for a full run then. */
 export function isLastScheduleRemoved({ hadNamedSchedules }: ScheduleQueue, config: Config): boolean {
-  return hadNamedSchedules === true && !hasNamedSchedules(config) && config.schedule.length === 0;
+  return hadNamedSchedules === true && !hasSchedule(config);
 }
 
 export const noScheduleFinding: Finding = createFinding(

@@ -12,6 +12,7 @@ import { listUnfinishedRuns, readRun } from '../stored-runs/stored-runs.ts';
 import { leavesWorkDue, listCompletedMachines } from '../outcome/work-due.ts';
 import { readApprovalFile } from '../approval/approval-file.ts';
 import { getConfiguredWindowStatus } from '../time-budget/time-left.ts';
+import { getLatestStartMs, getScheduledTimeMs } from '../time-budget/late-start.ts';
 import { findReservation, holdsUpSchedule } from '../paused-runs/reservations.ts';
 import type { WorkState } from './work-state.ts';
 import { hasWave } from '../journal/turn-waves.ts';
@@ -52,8 +53,10 @@ function decideWork(paused: RunState, retry: RunState | undefined, { name, confi
   const { lastAtMs } = paused;
   // A person who has just resumed the run is probably working on the cluster.
   const followsAtOnce = triedAtMs < lastAtMs && isRunUnattended(paused) && getConfiguredWindowStatus(config, lastAtMs).kind !== 'closed';
-  return followsAtOnce
-    ? { ...due, triedAtMs, retryAtMs: lastAtMs }
+  // Without windows, the retry has only what is left of the schedule's hours.
+  const retryAtMs = config.windows.length === 0 ? getScheduledTimeMs(paused) : lastAtMs;
+  return followsAtOnce && lastAtMs < getLatestStartMs(paused, config.windows)
+    ? { ...due, triedAtMs, retryAtMs }
     : { ...due, triedAtMs: Math.max(triedAtMs, lastAtMs, retry?.lastAtMs ?? 0) };
 }
 

@@ -14,7 +14,8 @@ import { findInstantMs, findNextStartMs } from '../../model/schedules/schedule-t
 import { createWallClock } from '../../model/time/time-zone.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { parseJsonText } from '../state-files/json-file.ts';
-import { findWindowEndMs, maxWaitHours } from './missed-starts.ts';
+import { findWindowEndMs } from './missed-starts.ts';
+import { maxStartDelayHours } from '../time-budget/late-start.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { ScheduleEnvironment } from './timer-state.ts';
 
@@ -60,7 +61,7 @@ export async function listScheduleHoldFindings({ config, ports: { store, clock }
  */
 export function findEndOfSkipMs({ name, config }: Schedule, dueAtMs: number, followingMs: number): number {
   const windowEndMs = findWindowEndMs({ name, dueAtMs }, config) ?? dueAtMs;
-  const latestMs = windowEndMs > dueAtMs ? windowEndMs : dueAtMs + maxWaitHours * 3_600_000;
+  const latestMs = windowEndMs > dueAtMs ? windowEndMs : dueAtMs + maxStartDelayHours * 3_600_000;
   if (!Number.isFinite(followingMs)) return latestMs;
   const toWallClock = createWallClock(config.time_zone);
   const minute = toWallClock(followingMs);

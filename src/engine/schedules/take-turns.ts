@@ -60,6 +60,8 @@ export interface ScheduleTurn {
   readonly begins?: string;
   /** The unfinished run that the timer continues. */
   readonly resumes?: string;
+  /** The time of the start that this turn uses up. */
+  readonly dueAtMs?: number;
   /** Its settings, unless it is the default schedule. */
   readonly schedule?: RunSchedule;
   /** If this is set, the run is a retry, and leaves these machines out. */
@@ -95,6 +97,7 @@ export async function takeScheduleTurn(
   const heldSchedule = decision && (await findHeldSchedule(runtime, decision, runs));
   const begun = decision?.kind === 'begin' ? decision.start : undefined;
   const taken = decision?.kind === 'resume' ? decision.usesStartOf : begun?.name;
+  const time = omitUndefined({ dueAtMs: queue.waiting.find(({ name }) => name === taken)?.dueAtMs });
   const skipped = heldSchedule === undefined || begun === undefined ? [] : [heldSchedule];
   const starting =
     begun === undefined || heldSchedule !== undefined ? undefined : { ...begun, previousRun: (await listRuns(store)).at(-1) };
@@ -119,13 +122,14 @@ export async function takeScheduleTurn(
       return { heldUp: hasNamedSchedules(config) ? due : [] };
     case 'resume':
       await recordResumeAttempt(ports, decision.run);
-      return heldSchedule === undefined ? { resumes: decision.run } : { kind: 'not-due', heldSchedule };
+      return heldSchedule === undefined ? { resumes: decision.run, ...time } : { kind: 'not-due', heldSchedule };
     case 'begin': {
       if (heldSchedule !== undefined) return { kind: 'not-due', heldSchedule };
       const { start } = decision;
       await clearUnmatchedStart(runtime);
       return {
         begins: start.name,
+        ...time,
         ...omitUndefined({
           schedule: findSchedule(config, start.name)?.settings,
           completedMachines: start.isRetry && (await readCompletedMachines(store, config, queue, start.name)),
@@ -136,7 +140,7 @@ export async function takeScheduleTurn(
     case 'not-due':
       // A timer that has fired too late is explained by the start that was missed.
       if (missed.some(({ isFinal }) => isFinal !== true)) return { kind: 'not-due' };
-      return due.length > 0 || (await isRequestedStart(runtime, stored))
+      return due.length > 0 || (trigger.kind === 'timer' && trigger.isDirectStart === true) || (await isRequestedStart(runtime, stored))
         ? { kind: 'not-due' }
         : { refusal: describeUnmatchedStart(clock.now()) };
   }

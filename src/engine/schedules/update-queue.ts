@@ -35,7 +35,8 @@ export async function updateQueue(
   const isTimer = trigger.kind === 'timer';
   const settled = await settleUnservedStarts(ports.store, config, isTimer ? await followConfiguration(environment, stored) : stored);
   const activeRun = runs.find(({ pause }) => pause === undefined);
-  const isOwnStart = isTimer && activeRun === undefined && (await isStartOfOnlySchedule(environment, stored));
+  const hasTimerFired = isTimer && trigger.isDirectStart !== true;
+  const isOwnStart = hasTimerFired && activeRun === undefined && (await isStartOfOnlySchedule(environment, stored));
   const delayMs = isTimer && !isOwnStart ? valueOrDefault(await tryQuery(getLocalShell(environment), timerDelayQuery), 0) : undefined;
   const nowMs = ports.clock.now();
   const freshSinceMs = getFreshSinceMs(nowMs, delayMs);
@@ -43,7 +44,7 @@ export async function updateQueue(
   const sinceMs = Math.min(freshSinceMs, (activeRun && stored.checkedAtMs) ?? nowMs);
   const { queue: added, due } = isOwnStart
     ? { queue: { ...settled, checkedAtMs: nowMs, waiting: [{ name: defaultScheduleName, dueAtMs: nowMs }] }, due: [defaultScheduleName] }
-    : await addStartsAndRetries(environment, settled, sinceMs, nowMs, isTimer);
+    : await addStartsAndRetries(environment, settled, sinceMs, nowMs, hasTimerFired);
   const interrupted = stored.starting && findSchedule(config, stored.starting.name) && stored.starting;
   const queue = interrupted === undefined ? added : requeueInterruptedStart(added, interrupted);
   const lastActiveMs = Math.max(stored.checkedAtMs ?? 0, activeRun?.lastAtMs ?? 0);
@@ -51,7 +52,7 @@ export async function updateQueue(
   const waiting = queue.waiting.filter(({ name }) => !expired.some(({ schedule }) => schedule === name));
   // A schedule that is due again makes up for its lost start.
   const isUnreplaced = ({ schedule }: MissedStart): boolean => !queue.waiting.some(({ name }) => name === schedule);
-  const lost = isOwnStart ? [] : await listLostStarts(environment, stored.checkedAtMs ?? nowMs, sinceMs, isTimer);
+  const lost = isOwnStart ? [] : await listLostStarts(environment, stored.checkedAtMs ?? nowMs, sinceMs, hasTimerFired);
   const failed = (await readFailedStarts(ports.store, config)).filter(({ dueAtMs }) => dueAtMs > (stored.checkedAtMs ?? nowMs));
   const unexplained = lost.filter(({ schedule }) => !failed.some((start) => start.schedule === schedule));
   const missed = [...expired, ...[...failed, ...unexplained].filter(isUnreplaced)];

@@ -58,7 +58,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
       ...omitUndefined({ stages, targets, schedule, completedMachines, approved: decision.approved, by: options.by }),
       ...omitUndefined({ reason: options.reason, isDirectStart: options.isDirectStart }),
       ...(refreshed.length === 0 ? {} : { refreshed }),
-      ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
+      ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const, ...omitUndefined({ dueAtMs: options.trigger.dueAtMs }) } : {}),
       ...(mayIgnoreMaintenanceWindows(options.trigger) ? { ignoreWindows: true as const } : {}),
       ...toStoredPurpose(purpose, runtime.config),
       ...omitUndefined({ accepted: collectAcceptancesAtStart(runtime, options, findings) }),

@@ -27,6 +27,7 @@ import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { runThenReleaseLock } from './release-run.ts';
 import { moveRunToEnd } from '../stored-runs/run-order.ts';
 import { findOfflineNodePause } from '../paused-runs/waiting-runs.ts';
+import { endTurnsOfRemovedNodes } from '../paused-runs/removed-nodes.ts';
 import { hasMissedStartDuringPause, readChangesDuringPause } from './other-runs.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
@@ -60,6 +61,7 @@ export async function resumeRun(
   return runThenReleaseLock(store, taken.lock, async () => {
     await writeResumeMarker(store, unfinished.run);
     await clearLastStartAttemptForRun(store, unfinished);
+    if (mode === 'cancel') await releaseRemovedNodes(first, journal);
     if (mode === 'cancel' || mode === 'begin')
       return executeRun(runtime, options, journal, first, taken.lock, mode === 'cancel' ? 'cancelled' : 'beginning');
     const resumed = {
@@ -70,6 +72,7 @@ export async function resumeRun(
     } as const;
     if (mode !== 'resume') {
       await journal.record({ ...resumed, ...omitUndefined({ by: options.by }), handover: mode });
+      await releaseRemovedNodes(first, journal);
       return executeRun(runtime, options, journal, first, taken.lock, 'middle');
     }
     const settings = listRunSettings(runtime);
@@ -80,11 +83,12 @@ export async function resumeRun(
       ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
       ...(unfinished.phase === 'paused' || startsIgnoringWindows || accepted !== undefined ? omitUndefined({ by: options.by }) : {}),
       ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
-      ...(options.trigger.kind === 'timer' ? { resumedByTimer: true } : {}),
+      ...(options.trigger.kind === 'timer' ? { resumedByTimer: true, ...omitUndefined({ dueAtMs: options.trigger.dueAtMs }) } : {}),
       ...omitUndefined({ accepted }),
       ...(await readChangesDuringPause(store, unfinished)),
       ...(hasMissedStartDuringPause(unfinished, runtime) ? { hasMissedStart: true } : {}),
     });
+    await releaseRemovedNodes(first, journal);
     return executeRun(
       runtime,
       options,
@@ -94,6 +98,10 @@ export async function resumeRun(
       isFreshFromPause(unfinished, readTimeline(journal)) ? 'pause' : 'middle',
     );
   });
+}
+
+function releaseRemovedNodes(cluster: ClusterState, journal: Journal): Promise<void> {
+  return endTurnsOfRemovedNodes(cluster, { state: () => journal.state, record: (event) => journal.record(event) });
 }
 
 function formatRetryCommand(mode: 'resume' | 'cancel' | 'begin' | RollbackHandover): RichText {

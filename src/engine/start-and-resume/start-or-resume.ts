@@ -82,8 +82,9 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
 async function startOrResumeLocked(runtime: Runtime, options: RunOptions, turn: ScheduleTurn): Promise<RunExecutionResult> {
   const undrain = await readAndClearUndrainRequest(runtime.ports.store);
   const trigger = options.trigger.kind === 'operator' ? { ...options.trigger, ...omitUndefined({ undrain }) } : options.trigger;
+  const timed = trigger.kind === 'timer' ? { ...options, trigger: { ...trigger, ...omitUndefined({ dueAtMs: turn.dueAtMs }) } } : options;
   const hold = await readClusterHoldForScheduledRun(trigger, runtime);
-  return serveRequest(runtime, options, { ...options, trigger, turn, hold, config: runtime.config });
+  return serveRequest(runtime, timed, { ...options, trigger, turn, hold, config: runtime.config });
 }
 
 async function readStartFacts(store: StateStore): Promise<StartFacts> {

@@ -18,17 +18,19 @@ import { readTimeline } from '../journal/timeline.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import type { RunState } from '../journal/run-state.ts';
+import { assertNotTooLate, getTimeToLatestStartMs } from './late-start.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /**
  * Checks that there is enough time left to patch the machine.
  *
- * @throws PauseError with the code `window.closed` or `run.deadline` if there is not.
+ * @throws PauseError with the code `window.closed`, `schedule.late` or `run.deadline` if there is not.
  */
 export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly PatchDurationEstimate[], context: RunContext): void {
   const { config, ports } = context.runtime;
   const { neededMs, needed } = summarizeEstimates(parts);
   assertWindowOpen(`${machine} was not started`, context);
+  assertNotTooLate(machine, context);
   const window = getConfiguredWindowStatus(config, ports.clock.now());
   if (window.kind === 'open' && neededMs > window.leftMinutes * 60_000)
     throw new PauseError('window.closed', {
@@ -51,12 +53,12 @@ function getRunTimeLeftMs(context: RunContext): number {
   return context.runtime.config.deadlines.run * 60_000 - measureUnpausedMs(readTimeline(context), beganAtMs, pauses);
 }
 
-/** Returns the time until the maintenance window closes or the run reaches its time limit. */
+/** Returns the time until the maintenance window closes, the schedule's hours are over, or the run reaches its time limit. */
 export function getTimeLeftMs(context: RunContext): number {
   const { config, ports } = context.runtime;
   const window = getConfiguredWindowStatus(config, ports.clock.now());
   if (window.kind === 'closed') return 0;
-  return Math.min(getRunTimeLeftMs(context), window.kind === 'open' ? window.leftMinutes * 60_000 : Number.POSITIVE_INFINITY);
+  return Math.min(getRunTimeLeftMs(context), window.kind === 'open' ? window.leftMinutes * 60_000 : getTimeToLatestStartMs(context));
 }
 
 function summarizeEstimates(parts: readonly PatchDurationEstimate[]): { readonly neededMs: number; readonly needed: string } {

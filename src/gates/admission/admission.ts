@@ -24,10 +24,18 @@ import { adviseApproval, listUnapprovedWork, type ApprovalSettings } from '../ap
 import type { GuestRollbackRequest } from '../../model/run/guest-rollback.ts';
 
 /**
- * Says who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`, and
- * the boot unit that resumes an interrupted run.
+ * Says who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`
+ * without schedules, and the boot unit that resumes an interrupted run.
  */
-export type RunTrigger = { readonly kind: 'timer' } | OperatorTrigger;
+export type RunTrigger = TimerTrigger | OperatorTrigger;
+
+interface TimerTrigger {
+  readonly kind: 'timer';
+  /** Set if `systemctl start` stands in for the timer, so the start itself makes no schedule due. */
+  readonly isDirectStart?: true;
+  /** The time of the schedule's start that has its turn. */
+  readonly dueAtMs?: number;
+}
 
 export interface OperatorTrigger {
   readonly kind: 'operator';

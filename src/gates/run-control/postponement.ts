@@ -22,8 +22,8 @@ export function mayPostponeRun(code: PauseCode, { suspects = [] }: PauseReason, 
     run.isUnattended &&
     getPauseCodeProperties(code).isObstacle === true &&
     run.unverifiedNodes.length === 0 &&
-    // A hold is only read between machines, where a review that is due has already paused the run.
-    !(run.awaitsReview && run.changedNodes.length > 0 && code !== 'cluster.held') &&
+    // A hold and the hour only stop a run between machines, where a review that is due has already paused the run.
+    !(run.awaitsReview && run.changedNodes.length > 0 && code !== 'cluster.held' && code !== 'schedule.late') &&
     !(code === 'hook.failed' && run.wasLastHookAfter) &&
     !suspects.some((node) => involved.includes(node))
   );

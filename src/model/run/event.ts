@@ -59,6 +59,8 @@ export type RunEvent =
        * Set if the systemd timer started the run. It is missing if a user started the run, and in journals written by 0.3.0 and earlier.
        */
       readonly trigger?: 'timer';
+      /** The schedule's time for which the timer has started the run. It is missing up to 0.10.0. */
+      readonly dueAtMs?: number;
       /** Set if the user in `by` allowed this run to work outside the maintenance windows (`--now`). */
       readonly ignoreWindows?: true;
       /**
@@ -111,6 +113,8 @@ export type RunEvent =
       /** Set if the user in `by` allowed the rest of the run to work outside the maintenance windows (`--now`). */
       readonly ignoreWindows?: true;
       readonly resumedByTimer?: true;
+      /** Set if the run continues in place of a later start of its schedule, and holds the time of that start. */
+      readonly dueAtMs?: number;
       /** The machines that other runs have patched during the pause. It is empty if only their package lists have changed. */
       readonly patchedMeanwhile?: readonly string[];
       /** Set if the run's schedule fell due again during the pause. The nodes keep their planned packages, so that start is not served. */

@@ -58,6 +58,7 @@ const traitsByPauseCode = {
   'foreign.unparsable': { isObstacle: true },
   'window.closed': { affectsWholeRun: true, severity: 'warning' },
   'run.deadline': { affectsWholeRun: true, severity: 'warning', isObstacle: true },
+  'schedule.late': { affectsWholeRun: true, severity: 'warning', isObstacle: true },
   'cluster.held': { affectsWholeRun: true, severity: 'warning', isObstacle: true },
   'lock.lost': { affectsWholeRun: true },
   'service.killed': { affectsWholeRun: true },

@@ -207,6 +207,11 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means: 'There is not enough time to patch the next node within the time limit for the whole run (`deadlines.run`). No node is offline.',
     fix: rich`Raise \`deadlines.run\`, or run ${cmd`proxroll cancel`} and start a new run for the remaining nodes.`,
   },
+  'schedule.late': {
+    means:
+      'A schedule without `windows` begins no guest and no first node more than four hours after its time. The run finished the machines that it was changing.',
+    fix: 'Wait for the next scheduled run, or start one by hand. If the runs need longer, give the schedule `windows`.',
+  },
   'cluster.held': {
     means: 'A hold on the cluster began during a scheduled run. The run finished the machines that it was changing, and began no others.',
     fix: 'Wait for the first scheduled run after the hold. A run that you start or resume by hand ignores the hold.',
