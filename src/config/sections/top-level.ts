@@ -39,7 +39,7 @@ export const keysSchema = z.strictObject({
   windows: windowsSchema
     .default([])
     .describe(
-      'When nodes, guests and other machines may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in `schedules`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, any time is allowed.',
+      'When nodes, guests and other machines may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in `schedules`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, a schedule has four hours to begin its machines, and your own runs may work at any time.',
     ),
   time_zone: z
     .string()
