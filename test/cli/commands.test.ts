@@ -379,7 +379,7 @@ test('run starts nothing when it cannot prompt for confirmation', async () => {
   const { exit, err, out, asked } = await runFakeCli(['run'], { interactive: false });
   assert.match(
     err,
-    /^proxroll: not started: confirmation requires an interactive terminal\n {4}next: to start the run without confirmation, use\n +proxroll run --yes\n/,
+    /^proxroll: not started: confirmation requires an interactive terminal\n {4}next: to start the run without confirmation:\n +proxroll run --yes\n/,
   );
   assert.deepEqual({ exit, out, asked }, { exit: 2, out: '', asked: [] });
 });

@@ -43,8 +43,15 @@ test('a backup that fills the window postpones the guests of its job, and is rep
   assert.deepEqual(site.messages.slice(count), []);
 });
 
-test('patches a guest after its six-hour backup, and the other one first', async () => {
+test('without a window, a backup that ends five hours after the schedule postpones its guest, which is reported', async () => {
   const site = await createSite(6);
+  await site.passNights();
+  assert.deepEqual(listPatched(site), []);
+  assert.match(await readStatus(site), /Open problem of ct 110 \(files\): not patched.*its backup lasted longer/);
+});
+
+test('patches a guest after its six-hour backup in a window, and the other one first', async () => {
+  const site = await createSite(6, "windows: ['mon-sun 03:00-12:00']");
   await site.passNights();
   assert.deepEqual(listPatched(site), [110, 111]);
   assert.match(site.program.log, /ct 111 \(wiki\): done.*ct 110 \(files\): done/s);

@@ -27,6 +27,8 @@ const timerOff = 'ActiveState=inactive\n';
 class Service extends ScheduleSite {
   /** The missed starts that were reported. */
   readonly missed: string[] = [];
+  /** The time of the start that each turn has used up. */
+  readonly dueTimesMs: (number | undefined)[] = [];
 
   async start(time: string, kind: 'timer' | 'operator' = 'timer'): Promise<ScheduleTurn | 'not-due'> {
     await this.advanceTo(time);
@@ -36,7 +38,10 @@ class Service extends ScheduleSite {
         onMissedStart: ({ schedule, finding }) => void this.missed.push(`${schedule}: ${finding.headline.replace(/.*because /, '')}`),
       }),
     );
-    return 'kind' in turn ? turn.kind : turn;
+    if ('kind' in turn) return turn.kind;
+    const { dueAtMs, ...rest } = turn;
+    this.dueTimesMs.push(dueAtMs);
+    return rest;
   }
 
   /** Returns the waiting schedules, and whether the service is started again at once. */
@@ -62,6 +67,12 @@ class Service extends ScheduleSite {
 function getRefusal(turn: ScheduleTurn | 'not-due'): string {
   return turn === 'not-due' ? turn : (turn.refusal?.headline ?? '');
 }
+
+test('a start that has waited keeps the time of its schedule', async () => {
+  const service = new Service().withQueue('06:29', [guestsStart]);
+  await service.start('06:30');
+  assert.deepEqual(service.dueTimesMs, [at('05:00')]);
+});
 
 test('begins the start that has waited longest, and remembers it until its turn ends', async () => {
   const service = new Service(named).withQueue('05:50', [guestsStart]);
