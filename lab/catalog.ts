@@ -160,6 +160,13 @@ export const proofCatalog = {
     cost: { minutes: 25, cores: 0.25, memoryGib: 2 },
     guards: ['share/update/docker-compose'],
   },
+  restarts: {
+    usage: 'DEB',
+    summary: "containers and units that were started by hand, across a guest's restart and its node's reboot, with real Docker",
+    variants: onTrixie,
+    cost: { minutes: 6 },
+    guards: ['src/clients/linux/ephemeral-workloads.ts', 'src/clients/linux/start-workload.ts', 'src/engine/health/start-workloads.ts'],
+  },
   distributions: {
     usage: 'DEB',
     summary: 'the recipes for Arch Linux and openSUSE with the real pacman and zypper, and a guest that has only BusyBox',

@@ -150,6 +150,7 @@ async function downloadProofDependencies(
       if (installsFromGit === true) await Promise.all([prepareBaseFileSystem(suite, tools, gitInstallPackages), prepareNpmCache()]);
       break;
     case 'compose':
+    case 'restarts':
       await prepareBaseFileSystem('trixie', tools, (await import('./proofs/compose/packages.ts')).dockerPackages);
       break;
     case 'distributions':

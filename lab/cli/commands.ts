@@ -8,6 +8,7 @@ import { startCephCluster } from '../proofs/ceph/ceph-cluster.ts';
 import { proveCeph } from '../proofs/ceph/prove.ts';
 import { proveCertificates } from '../proofs/certificates/prove.ts';
 import { LabCluster } from '../cluster/lab-cluster.ts';
+import { proveRestarts } from '../proofs/restarts/prove.ts';
 import { proveCompose } from '../proofs/compose/prove.ts';
 import { proveDevices } from '../proofs/devices/prove.ts';
 import { proveDistributions } from '../proofs/distributions/prove.ts';
@@ -69,6 +70,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   setup: proveSetup,
   nights: proveNights,
   compose: proveCompose,
+  restarts: proveRestarts,
   distributions: proveDistributions,
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
   'patched-guests': provePatchedGuests,
