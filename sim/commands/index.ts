@@ -90,8 +90,6 @@ import { simulateNamei } from './system/hook.ts';
 import { simulateRcStatus } from './system/unit-facts.ts';
 import { simulateZfs } from './storage/zfs.ts';
 import { simulateMount } from './files/mount-table.ts';
-import { ephemeralCandidatesScript } from '../../src/clients/linux/ephemeral-workloads.ts';
-import { printEphemeralCandidates } from './system/ephemeral.ts';
 
 export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>> = {
   apk: simulateApk,
@@ -168,7 +166,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   rmdir: simulateRmdir,
   rpm: simulateRpm,
   runuser: simulateRunuser,
-  sh: (process) => (process.argv[2] === ephemeralCandidatesScript ? printEphemeralCandidates(process) : simulateShellScript(process)),
+  sh: simulateShellScript,
   smartctl: simulateSmartctl,
   smbstatus: simulateSmbstatus,
   ss: simulateSsCommand,

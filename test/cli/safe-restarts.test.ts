@@ -89,6 +89,7 @@ test("holds back only the engine's update for a container with --rm", async () =
     { name: 'tzdata', from: '2025a', to: '2025b' },
   ];
   const site = await createSite({ 100: buildGuest('apps', { ...docker, pending, ephemeral: ['container game'] }) });
+  assert.equal((await site.type('check')).match(/could not be started again/g)?.length, 1);
   await site.until(5);
   const { containers, apt } = site.getSystem(100);
   assert.deepEqual([containers, apt.installed.get('docker-ce'), apt.installed.get('tzdata')], [['game', 'web'], '28.0', '2025b']);

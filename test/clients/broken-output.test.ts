@@ -19,6 +19,7 @@ const mayBeSilent = new Set([
   ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],
   ...['bootEndingsQuery', 'bootKernelsQuery'],
   ...['unlockedDatasetsQuery', 'unlockedItemsQuery', 'containerUnlockedItemsQuery'],
+  ...['ephemeralWorkloadsQuery', 'publishedPortsQuery'],
   ...['debPublishTimesQuery', 'cachedArchivesQuery', 'keepsDownloadsQuery', 'hasBrokenDependenciesQuery'],
   ...['dnfSecurityAdvisoriesQuery', 'dnfStreamBuildsQuery', 'pinnedFixesQuery', 'apkPinnedUpdatesQuery'],
   ...['dnfAdvisoriesQuery', 'dnfBaseRepositoriesQuery', 'releaseDatesQuery'],
@@ -91,6 +92,7 @@ const mayBeSilent = new Set([
 
 /** These queries accept any text, or only use the exit code. */
 const mayBeAnything = new Set([
+  'publishedPortsQuery',
   ...['sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   'aptSettingsQuery',
   'keepsDownloadsQuery',

@@ -43,6 +43,8 @@ import { printBootPartitionSpace } from '../boot/proxmox-boot-tool.ts';
 import { deviceRolesScript } from '../../../src/stages/pve/clients/boot/kernel-devices.ts';
 import { printDeviceRoles } from './dmesg.ts';
 import { printUnlockedItems } from '../storage/unlocked.ts';
+import { ephemeralCandidatesScript } from '../../../src/clients/linux/ephemeral-workloads.ts';
+import { printEphemeralCandidates } from './ephemeral.ts';
 import { printProgramNames } from './programs.ts';
 import { runningProgramNamesScript } from '../../../src/clients/linux/server-processes.ts';
 import { unlockedItemsScript } from '../../../src/clients/linux/unlocked.ts';
@@ -84,6 +86,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   // A simulated archive has no mode.
   if (flag === '-c' && (script === writeArchiveHookScript || script === restrictArchiveScript)) return 0;
   if (flag === '-c' && script === unlockedItemsScript) return printUnlockedItems(process);
+  if (flag === '-c' && script === ephemeralCandidatesScript) return printEphemeralCandidates(process);
   if (flag === '-c' && script === runningProgramNamesScript) return printProgramNames(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === pastUpgradesScript) return printPastUpgrades(process);

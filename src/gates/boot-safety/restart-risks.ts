@@ -138,7 +138,7 @@ function listEphemeralRisks({ machine, facts: { ephemeral } }: RestartRiskInput)
       severity: 'blocker',
       headline: `${machine} runs something that could not be started again`,
       evidence: formatShortList(ephemeral.value.map(({ kind, name }) => `${kind} ${name} ${ephemeralTexts[kind].origin}`)),
-      advice: `${[...remedies].join(' and ')}, or stop it, or restart ${machine} yourself`,
+      advice: `${formatShortList([...remedies])}, or stop it, or restart ${machine} yourself`,
       key: { kind: 'started-by-hand', names: [] },
     },
   ];

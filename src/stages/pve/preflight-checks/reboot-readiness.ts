@@ -63,5 +63,5 @@ function preventsReboot(finding: Finding): boolean {
 }
 
 function hasSameTopic(a: Finding, b: Finding): boolean {
-  return a.check === b.check && a.subject === b.subject;
+  return a.check === b.check && (a.subject === b.subject || a.headline === b.headline);
 }
