@@ -303,6 +303,18 @@ expect: { run: finished, nodes: { pve1: { reboots: 1 } } }
 `);
 });
 
+test('a backup job that falls due during a transfer goes before the reboot', async () => {
+  const log = await run(`
+world: lone-node
+storages: { usb: { type: dir, content: backup } }
+backup-jobs: [{ storage: usb, after: 62m }]
+guests: { 112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { pending: [], ${writer('for: 61m')} } } }
+config: { guests: { default: shutdown, patch: { 112: { name: nas } } } }
+expect: { run: finished, nodes: { pve1: { reboots: 1 } } }
+`);
+  assert.match(log, /backup to usb ends[^]*stop-guests: started/);
+});
+
 test('a container moves home once the server of its share answers', async () => {
   const log = await run(`
 world: three-nodes

@@ -34,6 +34,7 @@ import type { RunEvent } from '../../../model/run/event.ts';
 import { recordEndOfKernelTrial, recordNewKernel } from '../steps/verify/kernel-records.ts';
 import { forgetFailedReturn } from '../steps/return/return-records.ts';
 import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
+import { waitForWritersBeforeDrain } from '../steps/drain/writer-wait.ts';
 import { yieldRebootToBackupJobs } from './backup-jobs.ts';
 import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } from '../migration/failed-replication.ts';
 import type { Cause } from '../../../model/run/cause.ts';
@@ -98,6 +99,9 @@ function describeNewerUpdates(node: string, context: RunContext): readonly Cause
 
 /** Some problems, such as a backup, must be gone before the reboot is even prepared. The reboot step checks for all other problems. */
 async function waitUntilRebootMayBePrepared(node: string, context: RunContext): Promise<void> {
+  // A transfer may last for hours, after which another backup job may be due.
+  for (const step of findWave(context.state(), 'after', node)?.steps ?? [])
+    if (step.kind === 'stop-guests' && (await waitForWritersBeforeDrain(step, context))) await context.refreshClusterState();
   if (mustWaitBeforePreparingReboot(node, context)) await waitBeforePreparingReboot(node, context);
   if (await yieldRebootToBackupJobs(node, context)) await waitUntilRebootMayBePrepared(node, context);
 }

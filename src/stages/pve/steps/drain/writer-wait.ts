@@ -21,7 +21,7 @@ const maxStateAgeMs = 2 * 60_000;
  * @throws PauseError if the writers outlast the wait.
  */
 export async function waitForWritersBeforeDrain(step: DrainStep | StopGuestsStep, context: RunContext): Promise<boolean> {
-  if (context.state().steps.get(step.id)?.status === 'in-flight' || listServers(step, context).length === 0) return false;
+  if (context.state().steps.get(step.id)?.status !== 'waiting' || listServers(step, context).length === 0) return false;
   const limitMs = areGuestsDownForNode(step.node, context) ? maxWriterWaitInDrainMs : minutesToMs(context.runtime.config.deadlines.drain);
   const timeoutMs = Math.min(limitMs, getTimeLeftMs(context) / 2);
   let hasWaited = false;
