@@ -63,6 +63,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   ...same('findSetting findVolume listVolumeOptions mentionsVolume', (text) => [text, 'rootfs']),
   ...same('parseRestoreConfig listArchivedKeys', (text) => ['lxc', text]),
   encryptedVolumesQuery: () => [['one']],
+  idleFilesQuery: () => [['/srv/one'], 30],
   listRevertedKeys: (text) => [{ archived: text, present: text }, ['rootfs']],
   buildRestoredConfig: (text) => [{ archived: text, present: text, extracted: 'rootfs: a:b' }, ['rootfs']],
   ...same('findErrorLines findPackageFailureCauses findLogLineWhereDpkgWasKilled findInvalidConfigLine', (text) => [linesOf(text)]),

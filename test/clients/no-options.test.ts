@@ -35,6 +35,7 @@ import {
 } from '../../src/stages/os-patching/clients/vzdump.ts';
 import * as ha from '../../src/clients/proxmox/ha-manager.ts';
 import { selectedGuestConfigsQuery } from '../../src/clients/proxmox/guests/guest-config.ts';
+import { idleFilesQuery } from '../../src/clients/linux/file-shares.ts';
 import { statPathsQuery } from '../../src/clients/linux/host-paths.ts';
 import { diskSpaceQuery, holdFilesQuery } from '../../src/clients/linux/host.ts';
 import { predictedInterfaceNamesQuery } from '../../src/clients/linux/network.ts';
@@ -266,6 +267,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   requestHaServiceMigration: [(word) => ha.requestHaServiceMigration(at, word, 'x'), (word) => ha.requestHaServiceMigration(at, 'x', word)],
   requestHaServiceStateChange: [(word) => ha.requestHaServiceStateChange(at, word, 'started')],
   selectedGuestConfigsQuery: [(word) => selectedGuestConfigsQuery([{ vmid: 101, kind: 'qemu', node: word }])],
+  idleFilesQuery: [(word) => idleFilesQuery([word], 30)],
   statPathsQuery: [(word) => statPathsQuery([word])],
   readAptProxies: [(word) => readAptProxies(at, { proxies: [], proxyDetectors: [word] }).then(() => undefined)],
   proxpatchConfigQuery: [proxpatchConfigQuery],
@@ -372,6 +374,7 @@ const wordless = new Set([
     'guestAgentPingQuery',
     'guestAutostartCommand',
     'guestUnlockCommand',
+    'containerUnfreezeCommand',
   ],
   ...[
     'readClusterTasks',

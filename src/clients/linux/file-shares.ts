@@ -1,6 +1,6 @@
 /** Finds the clients that are writing to a file server over SMB or NFS. */
 import { z } from 'zod';
-import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
+import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { lenientStringSchema, optionalJsonField, parseJsonOutput } from '../core/lenient-json.ts';
 import {
   rawQuery,
@@ -117,6 +117,6 @@ export const nfsClientsQuery: Query<readonly string[]> = textQuery(
  * client can set that of the modification. A file that has gone is left out, for which `find` exits with 1.
  */
 export function idleFilesQuery(paths: readonly string[], minutes: number): Query<readonly string[]> {
-  const command = readOnlyCommand(commandTimeoutsMs.file, 'find', '-L', ...paths, '-maxdepth', '0', '-cmin', `+${minutes}`);
+  const command = readOnlyCommand(commandTimeoutsMs.file, 'find', '-L', ...paths.map((path) => assertNotCliOption(path)), '-maxdepth', '0', '-cmin', `+${minutes}`);
   return rawQuery(command, ({ stdout }) => stdout.split('\n').filter((line) => paths.includes(line)));
 }

@@ -112,8 +112,8 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'reboot.unsafe': {
     means:
-      'The last check before a reboot or manual maintenance failed: quorum would be lost, or a guest is still running on the node. The node has not rebooted, and you must not power it off. The same pause keeps a node from entering or leaving HA maintenance while HA would restart a container that serves a backup or the disks of running guests, or is the last name server.',
-    fix: 'Bring any offline node back online, or migrate the remaining guest to another node. For a container that is in use, let the backup finish, start the other name server, or shut down the guests that use its storage.',
+      'The last check before a reboot or manual maintenance failed: quorum would be lost, or a guest is still running on the node. The node has not rebooted, and you must not power it off. The same pause keeps a node from entering or leaving HA maintenance while HA would restart a container that serves a backup or the disks of running guests, or is the last name server. It also follows a transfer or a backup job that has outlasted its wait.',
+    fix: 'Bring any offline node back online, or migrate the remaining guest to another node. For a container that is in use, let the backup finish, start the other name server, or shut down the guests that use its storage. To interrupt a transfer or a backup job, use the `--accept` from the message.',
   },
   'reboot.refused': {
     means: 'The node ignored the reboot command. On Proxmox VE 9 a program can block a reboot, as apt does while it installs.',
