@@ -141,6 +141,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   selectedGuestConfigsQuery: () => [[{ ...guest, node: 'pve1' }]],
   guestStatusQuery: () => [guest],
   guestAgentPingQuery: () => [101],
+  guestAgentAddressesQuery: () => [101],
   guestStateQuery: () => [guest],
   changelogQuery: () => [{ change: { name: 'vim', to: '2' }, sinceVersion: '1' }],
   availablePackagesQuery: () => [['vim']],

@@ -13,6 +13,7 @@ import { availablePackagesQuery } from '../../src/clients/apt/source-packages.ts
 import { readAptProxies } from '../../src/clients/apt/proxies.ts';
 import { changelogQuery } from '../../src/clients/apt/changelog.ts';
 import { containerFactsQuery } from '../../src/clients/linux/containers.ts';
+import { startWorkloadCommand } from '../../src/clients/linux/start-workload.ts';
 import { unitFactsQuery } from '../../src/clients/linux/systemd/unit-facts.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import * as datastores from '../../src/stages/machines/clients/pbs.ts';
@@ -207,6 +208,9 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   // These only add arguments that their callers have checked.
   cephJsonCommand: [],
   cephChangeCommand: [],
+  startWorkloadCommand: (['service', 'container'] as const).map(
+    (kind) => (name) => startWorkloadCommand({ kind, name, startMode: 'manual', state: 'stopped', restarts: 0 }),
+  ),
   unitFactsQuery: [(word) => unitFactsQuery([word])],
   containerFactsQuery: [(word) => containerFactsQuery('docker', [word])],
   changelogQuery: [(word) => changelogQuery({ change: { name: word, to: '1' }, sinceVersion: undefined })],
@@ -372,6 +376,7 @@ const wordless = new Set([
     'guestStateQuery',
     'pastUpgradesQuery',
     'guestAgentPingQuery',
+    'guestAgentAddressesQuery',
     'guestAutostartCommand',
     'guestUnlockCommand',
     'containerUnfreezeCommand',
