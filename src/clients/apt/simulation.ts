@@ -212,11 +212,14 @@ export function parseAptSimulation(text: string, source: CommandOutputOrigin): P
   return { changes, removals, keptBack, ...(phased.length === 0 ? {} : { phased }) };
 }
 
-/** The format is `Inst name [old] (new origin, origin [arch]) [temporarily broken packages]`. A new package has no old version. */
+/**
+ * The format is `Inst name [old] (new origin, origin [arch]) [temporarily broken packages]`. A new package has no old version. An origin
+ * contains the repository's label, which may have brackets too.
+ */
 function parseInstLine(line: string, source: CommandOutputOrigin): PackageChange {
   const [name, from, to, origin] = matchOutputOrThrow(
     line,
-    /^Inst (\S+) (?:\[([^\]]*)\] )?\(([^\s[]+)(?:\s([^[]*))?\[[^\]]*\]\)/,
+    /^Inst (\S+) (?:\[([^\]]*)\] )?\(([^\s[]+)(?:\s(.*))?\[[^[\]]*\]\)/,
     'an Inst line',
     source,
   );

@@ -159,6 +159,11 @@ test('a simulation without its summary, empty or cut short, is refused', () => {
   assertUnparsable(() => parsed(upgradeSimulationQuery, 'Reading package lists...\n'), { command, field: /^the summary line$/ });
 });
 
+test("accepts brackets in a repository's label", () => {
+  const text = '1 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\nInst zz [1] (2 Acme (tools) [beta]:s [all]) [yy:amd64 ]\n';
+  assert.deepEqual(parseAptSimulation(text, source).changes, [{ name: 'zz', from: '1', to: '2', origin: 'Acme (tools) [beta]:s' }]);
+});
+
 test('rejects an unparsable Inst line', () =>
   assertUnparsable(
     () => parsed(upgradeSimulationQuery, '1 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\nInst bash 5.2\n'),
