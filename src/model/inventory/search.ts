@@ -1,5 +1,6 @@
 /** Finds CVEs in the inventory. */
-import type { CveFixState, InventoryRow } from './inventory.ts';
+import { isProxmoxKernelPackage } from '../packages/package-set.ts';
+import type { CveFixState, InventoryRow, PendingUpdate } from './inventory.ts';
 import type { AssessedRow } from './status.ts';
 
 export interface CveMatch {
@@ -18,8 +19,8 @@ export interface CveSearch {
   readonly cve: string;
   readonly matches: readonly CveMatch[];
   /**
-   * The machines that are selected for patching but could not be searched completely, because their update data is outdated or the
-   * changelog of a pending update was not read.
+   * The machines that are selected for patching but could not be searched completely: their update data is outdated, the changelog of a
+   * pending update was not read, or an update that they do not use yet may fix the CVE without naming it.
    */
   readonly incomplete: readonly string[];
   readonly notEnrolled: number;
@@ -36,9 +37,18 @@ export function searchInventoryForCve(rows: readonly AssessedRow[], cve: string)
   return {
     cve,
     matches: rows.flatMap(({ row }) => findMatches(row, cve)),
-    incomplete: enrolled.filter(isIncomplete).map(({ row }) => row.title),
+    incomplete: enrolled
+      .filter((one) => isIncomplete(one) || (findMatches(one.row, cve).length === 0 && mayLackUnnamedFix(one)))
+      .map(({ row }) => row.title),
     notEnrolled: rows.length - enrolled.length,
   };
+}
+
+/** Proxmox's kernel takes over whole releases from Ubuntu, so its changelog names only some of their CVEs. */
+function mayLackUnnamedFix({ row: { reading }, needsRestart }: AssessedRow): boolean {
+  const namesItsFixes = ({ name, class: kind, cves }: PendingUpdate): boolean =>
+    kind === 'other' || (cves?.known === true && cves.value.length > 0 && !isProxmoxKernelPackage(name));
+  return needsRestart !== false || reading?.kernelPin !== undefined || reading?.updates.every(namesItsFixes) !== true;
 }
 
 function findMatches({ title: machine, reading, cveFixes }: InventoryRow, cve: string): readonly CveMatch[] {

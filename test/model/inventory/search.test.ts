@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { UpdateClass } from '../../../src/model/inventory/inventory.ts';
 import { searchInventoryForCve } from '../../../src/model/inventory/search.ts';
 import { assessInventoryRow } from '../../../src/model/inventory/status.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
@@ -29,4 +30,22 @@ test('finds a CVE once per machine, and names the machines that could not be sea
     incomplete: ['unread', 'kept', 'down'],
     notEnrolled: 1,
   });
+});
+
+test('an update that is not in use may fix the CVE without naming it', () => {
+  const cve = 'CVE-2026-1000';
+  const pending = (kind: UpdateClass, ...cves: readonly string[]) => ({
+    reading: buildReading({ updates: [buildUpdate({ class: kind, cves: knownValue(cves) })] }),
+  });
+  const running = { package: 'openssl', version: '3.5.1-2', cves: [cve], sinceMs: 5, state: 'running' } as const;
+  const rows = [
+    buildNodeRow('vendor', pending('unclassified')),
+    buildNodeRow('unnamed', pending('security')),
+    buildNodeRow('old-code', { reading: buildReading({ restartReasons: knownValue(['libc6']) }) }),
+    buildNodeRow('ordinary', pending('other')),
+    buildNodeRow('another-cve', pending('security', 'CVE-2026-2000')),
+    buildNodeRow('fixed', { ...pending('unclassified'), cveFixes: [running] }),
+    buildNodeRow('current'),
+  ].map((row) => assessInventoryRow(row, inventoryNowMs));
+  assert.deepEqual(searchInventoryForCve(rows, cve).incomplete, ['vendor', 'unnamed', 'old-code']);
 });
