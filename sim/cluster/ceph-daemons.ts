@@ -67,6 +67,11 @@ export class SimCephDaemons {
     );
     for (const { installed } of this.all.map(({ node }) => node.apt))
       if (!installed.has('ceph-base')) installed.set('ceph-base', installed.get('ceph-common') ?? '19.2.3-pve1');
+    for (const { spec, repositories, codename, apt } of this.all.length === 0 ? [] : world.nodes) {
+      const release = apt.installed.get('ceph-common')?.startsWith('18.') === true ? 'reef' : 'squid';
+      const uri = `http://download.proxmox.com/debian/ceph-${release}/`;
+      if (spec.repositories === undefined) repositories.push({ uri, suite: codename, component: 'no-subscription' });
+    }
     for (const type of ['mgr', 'mds'] as const) this.#active.set(type, this.ofType(type)[0]);
     world.log.listen(({ event }) => {
       if (event.type === 'package.changed')

@@ -70,6 +70,8 @@ export class SimAptState {
   readonly keptConffiles = new Map<string, number>();
   /** The error that apt prints for each unreachable repository, by URI. */
   readonly brokenRepositories = new Map<string, string>();
+  /** When each repository that has gone quiet last published, by its URI or dnf's id. The others have just done so. */
+  readonly publishedAtMs = new Map<string, number>();
 
   constructor(pve: PveMajor, spec: NodeSpec, runningKernel: string) {
     this.installed = new Map(Object.entries(buildInstalledPackages(pve, [runningKernel, ...(spec.kernels ?? [])])));

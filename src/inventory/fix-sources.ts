@@ -1,17 +1,19 @@
 /** Reads whether the repositories of a machine can show which security fixes it lacks. */
-import { fetchedRepositoriesQuery } from '../clients/apt/apt-get.ts';
+import { configuredRepositoriesQuery, fetchedRepositoriesQuery } from '../clients/apt/apt-get.ts';
+import { installedPackagesQuery } from '../clients/apt/dpkg.ts';
 import { releaseDatesQuery } from '../clients/apt/release-dates.ts';
 import type { HostShell } from '../clients/core/command.ts';
 import { runQueries } from '../clients/core/query.ts';
 import { osVersionQuery } from '../clients/linux/support-dates.ts';
 import type { SecurityFix } from '../model/cves/security-fixes.ts';
 import { findCommunitySupportEnd, type SupportEnd } from '../model/inventory/end-of-support.ts';
-import { findMissingApkSource, findMissingAptSource, findMissingDnfSource, type ProxmoxProduct } from '../model/inventory/fix-source.ts';
+import { findMissingApkSource, findMissingAptSource, findMissingDnfSource, type AptSources } from '../model/inventory/fix-source.ts';
 import type { MissingFixSource } from '../model/inventory/inventory.ts';
 import type { PackageManagerName } from '../model/packages/package-manager.ts';
-import { combineQueryResults, mapQueryResult, type QueryResult } from '../model/query-result.ts';
-import { apkRepositoriesQuery } from '../stages/os-patching/package-managers/apk/clients/repositories.ts';
-import { dnfAdvisoriesQuery, dnfBaseRepositoriesQuery } from '../stages/os-patching/package-managers/dnf/clients/advisories.ts';
+import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../model/query-result.ts';
+import { lacksBaseAdvisories } from '../stages/os-patching/inspection/unmarked-updates.ts';
+import { apkIndexesQuery, apkRepositoriesQuery } from '../stages/os-patching/package-managers/apk/clients/repositories.ts';
+import { dnfAdvisoriesQuery, dnfRepositoriesQuery } from '../stages/os-patching/package-managers/dnf/clients/advisories.ts';
 
 export interface FixSourceFacts {
   readonly missing: MissingFixSource | undefined;
@@ -23,11 +25,10 @@ export interface FixSourceFacts {
   readonly communityEnd?: SupportEnd | undefined;
 }
 
-interface Subject {
+interface Subject extends Pick<AptSources, 'kind' | 'isBackupServer'> {
   /** The machine's name in advice. */
   readonly name: string;
   readonly manager: PackageManagerName;
-  readonly product?: ProxmoxProduct | undefined;
 }
 
 export async function readFixSources(hostShell: HostShell, subject: Subject, nowMs: number): Promise<FixSourceFacts> {
@@ -38,24 +39,35 @@ export async function readFixSources(hostShell: HostShell, subject: Subject, now
 
 async function queryFixSources(
   hostShell: HostShell,
-  { name, manager, product }: Subject,
+  { name, manager, ...machine }: Subject,
   nowMs: number,
 ): Promise<QueryResult<FixSourceFacts>> {
   const os = osVersionQuery;
   if (manager === 'apt') {
-    const results = await runQueries(hostShell, { os, repositories: fetchedRepositoriesQuery, dates: releaseDatesQuery });
-    return mapQueryResult(combineQueryResults(results), (read) => ({ missing: findMissingAptSource({ ...read, product }, name, nowMs) }));
-  }
-  if (manager === 'dnf') {
-    const results = await runQueries(hostShell, { os, baseRepositories: dnfBaseRepositoriesQuery, advised: dnfAdvisoriesQuery });
-    return mapQueryResult(combineQueryResults(results), ({ advised, ...read }) => ({
-      missing: findMissingDnfSource({ ...read, hasAdvisories: advised.length > 0 }, name),
-      advised,
-      marksNoFixes: advised.length === 0 || undefined,
+    const results = await runQueries(hostShell, {
+      os,
+      repositories: fetchedRepositoriesQuery,
+      configured: configuredRepositoriesQuery,
+      dates: releaseDatesQuery,
+      installed: installedPackagesQuery,
+    });
+    return mapQueryResult(combineQueryResults(results), (read) => ({
+      missing: findMissingAptSource({ ...read, ...machine }, name, nowMs),
     }));
   }
-  return mapQueryResult(combineQueryResults(await runQueries(hostShell, { os, repositories: apkRepositoriesQuery })), (read) => ({
-    missing: findMissingApkSource(read.os, read.repositories, name),
+  if (manager === 'dnf') {
+    const read = combineQueryResults(await runQueries(hostShell, { os, repositories: dnfRepositoriesQuery, advised: dnfAdvisoriesQuery }));
+    if (!read.known) return read;
+    const { repositories, advised } = read.value;
+    return knownValue({
+      missing: findMissingDnfSource(read.value.os, repositories, name, nowMs),
+      advised,
+      marksNoFixes: advised.length === 0 || (await lacksBaseAdvisories(hostShell, repositories)) || undefined,
+    });
+  }
+  const results = await runQueries(hostShell, { os, repositories: apkRepositoriesQuery, indexes: apkIndexesQuery });
+  return mapQueryResult(combineQueryResults(results), (read) => ({
+    missing: findMissingApkSource(read, name, nowMs),
     communityEnd: findCommunitySupportEnd(read.repositories.flatMap((one) => (one.name === 'community' ? (one.branch ?? []) : []))),
   }));
 }

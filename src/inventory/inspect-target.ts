@@ -152,7 +152,7 @@ async function inspectNode(
   const rejected = await readRejectedVersions(hostShell, cluster, kernel.known ? kernel.value : undefined);
   if (!rejected.known) return { ...row, readError: rejected.why };
   const nowMs = runtime.ports.clock.now();
-  const fixSources = await readFixSources(hostShell, { name: node.name, manager: 'apt', product: 'Proxmox VE' }, nowMs);
+  const fixSources = await readFixSources(hostShell, { name: node.name, manager: 'apt', kind: 'node' }, nowMs);
   const reading: UpdateReading = {
     ...describePackages(pending.value, changelogs, { ...runtime.config, upgrade }, nowMs, fixSources),
     listsFetchedAtMs: resolvePackageListTime(getPackageListsFetchedAtMs({ fetched, updatedAtMs }), row.lastListRefresh),
@@ -211,11 +211,14 @@ async function inspectGuestOrMachine(
   if (done.hidden === undefined && hidden.known && (await trackNewFixes(runtime.ports.store, host.name, hidden.value.installed)))
     return inspectGuestOrMachine(target, context, { ...done, hidden });
 
-  const product = machine.product === applianceProductsByMachineKind.pbs ? 'Proxmox Backup Server' : undefined;
+  const subject = {
+    name: target.row.name,
+    manager: driver.name,
+    kind: machine.guest === undefined ? 'machine' : 'guest',
+    isBackupServer: machine.product === applianceProductsByMachineKind.pbs,
+  } as const;
   const fixSources: FixSourceFacts =
-    observed === undefined
-      ? { missing: undefined }
-      : await readFixSources(hostShell, { name: target.row.name, manager: driver.name, product }, runtime.ports.clock.now());
+    observed === undefined ? { missing: undefined } : await readFixSources(hostShell, subject, runtime.ports.clock.now());
   const scheduleSkip = fixSources.marksNoFixes && findSkipByAllSchedules(machine, driver.name, cluster, runtime.config);
   const skipReason =
     inspection.kind === 'skipped'

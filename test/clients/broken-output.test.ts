@@ -22,7 +22,7 @@ const mayBeSilent = new Set([
   ...['ephemeralWorkloadsQuery', 'publishedPortsQuery'],
   ...['debPublishTimesQuery', 'cachedArchivesQuery', 'keepsDownloadsQuery', 'hasBrokenDependenciesQuery'],
   ...['dnfSecurityAdvisoriesQuery', 'dnfStreamBuildsQuery', 'pinnedFixesQuery', 'apkPinnedUpdatesQuery'],
-  ...['dnfAdvisoriesQuery', 'dnfBaseRepositoriesQuery', 'releaseDatesQuery'],
+  ...['dnfAdvisoriesQuery', 'dnfRepositoriesQuery', 'apkIndexesQuery', 'releaseDatesQuery'],
   ...['physicalInterfaceNamesQuery', 'sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   ...[
     'dpkgAuditQuery',

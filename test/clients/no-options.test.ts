@@ -23,6 +23,7 @@ import {
   dnfUpgradeArgv,
   dnfUpgradeSimulationQuery,
 } from '../../src/stages/os-patching/package-managers/dnf/clients/dnf.ts';
+import { dnfRepositoryAdvisoriesQuery } from '../../src/stages/os-patching/package-managers/dnf/clients/advisories.ts';
 import { packageInstallTimesQuery, packagesOwningFilesQuery } from '../../src/clients/apt/dpkg.ts';
 import * as exporters from '../../src/stages/exporters/clients/exporter-service.ts';
 import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';
@@ -136,6 +137,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   offeredVersionsQuery: [offeredVersionsQuery],
   securityOffersQuery: [(name) => securityOffersQuery([name])],
   apkUpgradeSimulationQuery: [(word) => apkUpgradeSimulationQuery({ ignored: [word] })],
+  dnfRepositoryAdvisoriesQuery: [(id) => dnfRepositoryAdvisoriesQuery([id])],
   apkUpgradeArgv: [(word) => apkUpgradeArgv({ ignored: [word] })],
   autofsMapQuery: [autofsMapQuery],
   mountUnitQuery: [mountUnitQuery],

@@ -47,6 +47,47 @@ test('a node without its security suite is unknown too', async () => {
   assert.match(await site.readDetails('pve1'), /^pve1: unknown .* it has no security repository for trixie .* run on pve1: echo /);
 });
 
+function freeze({ apt, repositories }: SimNode, pattern: RegExp): void {
+  for (const { uri } of repositories) if (pattern.test(uri)) apt.publishedAtMs.set(uri, Date.parse('2025-04-07'));
+}
+
+test('a node with a frozen Proxmox mirror is unknown, and still gets the fixes of Debian', async () => {
+  const site = await installUnattended({ nodes: { pve1: {} }, guests: {} }, '', 'schedules: { nightly: { schedule: [daily 03:00] } }');
+  const node = site.world.node('pve1');
+  freeze(node, /proxmox/);
+  site.repositories.publishSecurityFix('bash', [node]);
+  await site.until(11);
+  assert.equal(site.repositories.findOldestMissingFix(node), undefined);
+  const details = (await site.type('updates pve1')).output.replaceAll(/\s+/g, ' ');
+  assert.match(details, /^pve1: unknown .* Proxmox VE repository has published nothing since 2025-04-07 .* synchronize/);
+});
+
+test('dismissing the source of microcode does not silence a mirror that freezes later', async () => {
+  const site = await install();
+  const node = site.world.node('pve1');
+  node.apt.installed.set('amd64-microcode', '3.20250311.1');
+  await site.until(14);
+  assert.match(await site.readDetails('pve1'), /add non-free-firmware to the components of Debian's trixie and trixie-security/);
+  assert.match((await site.type('dismiss pve1 --reason later')).output, /no reminder/);
+  freeze(node, /proxmox/);
+  await site.until(17);
+  assert.match(site.listWarnings().map(formatPlainTextBody).join(), /published\s+nothing/);
+});
+
+for (const [system, source, name] of [
+  ['alpine', 'https://dl-cdn.alpinelinux.org/alpine/v3.23/main', 'main'],
+  ['fedora', 'updates', 'updates'],
+] as const)
+  test(`a guest with ${system} is unknown while its mirror is frozen`, async () => {
+    const site = await install({ system });
+    site.system.apt.publishedAtMs.set(source, Date.parse('2025-11-01'));
+    await site.until(10);
+    assert.match(await site.readDetails(), new RegExp(`: unknown .* its ${name} repository has published nothing since 2025-11-01`));
+    site.system.apt.publishedAtMs.clear();
+    await site.until(11);
+    assert.match(await site.readDetails(), /: up to date/);
+  });
+
 test('planted bug: the invariant notices an inventory that forgets the missing source', async () => {
   const site = await install();
   const { disk } = site.program;
@@ -91,15 +132,16 @@ for (const [title, inside, expected] of [
 const centos = { '/etc/os-release': 'ID="centos"\nID_LIKE="rhel fedora"\nVERSION_ID="9"\nPRETTY_NAME="CentOS Stream 9"\n' };
 const update = (name: string, origin: string) => ({ name, from: '0:1-1', to: '0:2-1', origin });
 
-test('upgrade: security does not pass over a guest without advisories in silence', async () => {
-  const site = await install({ system: 'fedora', files: centos, pending: [update('openssh-server', 'baseos')] }, '{ upgrade: security }');
+test("upgrade: security does not pass over a base system without advisories in silence, despite EPEL's", async () => {
+  const pending = [update('openssh-server', 'baseos'), update('htop', 'epel')];
+  const site = await install({ system: 'fedora', files: centos, pending }, '{ upgrade: security }');
   await site.until(11);
   assert.match(site.listWarnings().map(formatPlainTextBody).join(), /its\s+repositories\s+do\s+not\s+identify\s+security\s+updates/);
   assert.match(await site.readDetails(), /until 2027-05-31/);
 });
 
 test('with dnf, an update that no advisory describes is unclassified', async () => {
-  const pending = [update('curl', 'updates/security'), update('vim', 'updates'), update('docker-ce', 'download.example.org')];
+  const pending = [update('curl', 'updates/security'), update('vim', 'updates'), update('docker-ce', 'docker-ce-stable')];
   const site = await install({ system: 'fedora', pending });
   await site.until(10);
   assert.match((await site.type('updates')).output, /wiki.* 3 +1 \+1\?/);

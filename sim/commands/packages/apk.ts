@@ -27,12 +27,29 @@ export function printPinnedUpdates(process: SimProcess): number {
 
 const communityPackages = /^(docker|containerd|podman|vaultwarden|sudo)\b/;
 
-/** Prints `apk policy` for the installed packages. Without a file of its own, a guest has both repositories of its release. */
+function findRelease({ node }: SimProcess): string {
+  return /^VERSION_ID=(\d+\.\d+)/m.exec(node.files.get('/etc/os-release') ?? '')?.[1] ?? '3.23';
+}
+
+/** Without a file of its own, a guest has both repositories of its release. */
+function listRepositoryUrls(process: SimProcess): readonly string[] {
+  const defaults = ['main', 'community'].map((name) => `https://dl-cdn.alpinelinux.org/alpine/v${findRelease(process)}/${name}`);
+  return (process.node.files.get('/etc/apk/repositories')?.split('\n') ?? defaults).filter((line) => !line.startsWith('#'));
+}
+
+export function printIndexDates(process: SimProcess): number {
+  for (const url of listRepositoryUrls(process)) {
+    const [, branch = findRelease(process), name] = /(?:\/v([\d.]+))?\/(main|community)$/.exec(url) ?? [];
+    const builtAtS = Math.floor((process.node.apt.publishedAtMs.get(url) ?? process.world.timers.now()) / 1000);
+    if (name !== undefined) process.out(name === 'main' ? `${builtAtS} main ${branch}.2-r0` : `${builtAtS} community`);
+  }
+  return 0;
+}
+
+/** Prints `apk policy` for the installed packages. */
 export function printPackageRepositories(process: SimProcess): number {
-  const { files, apt } = process.node;
-  const [, release = '3.23'] = /^VERSION_ID=(\d+\.\d+)/m.exec(files.get('/etc/os-release') ?? '') ?? [];
-  const defaults = ['main', 'community'].map((name) => `https://dl-cdn.alpinelinux.org/alpine/v${release}/${name}`);
-  const urls = (files.get('/etc/apk/repositories')?.split('\n') ?? defaults).filter((line) => !line.startsWith('#'));
+  const { apt } = process.node;
+  const urls = listRepositoryUrls(process);
   for (const [name, version] of apt.installed) {
     const offering = urls.filter((url) => url.endsWith(communityPackages.test(name) ? '/community' : '/main'));
     process.out(`${name} policy:`, `  ${toApkVersion(version)}:`, ...['lib/apk/db/installed', ...offering].map((place) => `    ${place}`));

@@ -394,12 +394,11 @@ function printIndexTargets(process: SimProcess): number {
   return 0;
 }
 
-/** Every simulated repository has just published. */
 export function printReleaseDates(process: SimProcess): number {
-  for (const { uri, suite, origin = findOfficialOrigin(uri) } of process.node.repositories) {
-    const file = `${uri.replace(/^\w+:\/\//, '').replace(/\/?$/, '/')}dists/${suite}/InRelease`.replaceAll('/', '_');
-    if (origin !== undefined) process.out(`${file}:Origin: ${origin}`);
-    process.out(`${file}:Date: ${new Date(process.world.timers.now()).toUTCString().replace('GMT', 'UTC')}`);
+  const { node, world } = process;
+  for (const { uri, suite } of node.repositories) {
+    const file = `${uri.replace(/^\w+:\/\/([^/]*@)?/, '').replace(/\/?$/, '/')}dists/${suite}/InRelease`.replaceAll('/', '_');
+    process.out(`${file}:Date: ${new Date(node.apt.publishedAtMs.get(uri) ?? world.timers.now()).toUTCString().replace('GMT', 'UTC')}`);
   }
   return 0;
 }

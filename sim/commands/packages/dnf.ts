@@ -12,7 +12,7 @@ export function simulateDnf(process: SimProcess): number | Promise<number> {
     return process.fail(200, `metadata already locked by ${holder.pid}`, `  The application with PID ${holder.pid} is: ${holder.program}`);
   if (argv.includes('makecache')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? 0 : 143));
   if (argv.includes('updateinfo')) return printAdvisories(process);
-  if (argv.includes('repoquery') && argv.includes('filesystem')) return printBaseRepository(process);
+  if (argv.includes('repoquery') && argv.includes('filesystem')) return printBaseRepositories(process);
   if (!argv.includes('upgrade')) return process.fail(2, `Unknown argument "${argv.at(-1) ?? ''}" for command "dnf5".`);
   process.err('Updating and loading repositories:', 'Repositories loaded.');
   const { incoming, skipped, problem } = solveUpgrade(process);
@@ -28,18 +28,30 @@ function isCentosStream({ node }: SimProcess): boolean {
   return /^ID="?centos"?$/m.test(node.files.get('/etc/os-release') ?? '');
 }
 
-function printBaseRepository(process: SimProcess): number {
-  process.out(isCentosStream(process) ? 'baseos' : 'fedora');
+function listBaseRepositories({ node }: SimProcess): readonly string[] {
+  return /^ID_LIKE=.*rhel/m.test(node.files.get('/etc/os-release') ?? '') ? ['baseos'] : ['fedora', 'updates'];
+}
+
+function printBaseRepositories(process: SimProcess): number {
+  for (const id of listBaseRepositories(process)) {
+    const builtAtMs = process.node.apt.publishedAtMs.get(id) ?? (id === 'fedora' ? Date.UTC(2025, 9, 1) : process.world.timers.now());
+    process.out(`${id} kernel ${Math.floor(builtAtMs / 1000)}`);
+  }
   return 0;
 }
 
-/** CentOS Stream publishes no advisories, and neither does a vendor, whose origin is a host name. */
+/** EPEL and the distributions publish advisories, except CentOS Stream. Any origin that is not named here is a vendor's, without them. */
+function hasAdvisory(process: SimProcess, origin: string): boolean {
+  if (origin.startsWith('epel')) return !process.argv.some((word) => word.startsWith('--repo='));
+  return !isCentosStream(process) && /security|^(Debian|updates|baseos|appstream|low-priority)/i.test(origin);
+}
+
 function printAdvisories(process: SimProcess): number {
   const { pending, upgradeLog } = process.node.apt;
   const past = { name: 'tzdata', to: '2026a-1', origin: 'updates' };
-  for (const { name, to, origin } of isCentosStream(process) ? [] : [past, ...upgradeLog.values(), ...pending]) {
+  for (const { name, to, origin } of [past, ...upgradeLog.values(), ...pending]) {
     const isFix = /security/i.test(origin);
-    if (!isFix && (process.argv.includes('--security') || /^[^:]*\./.test(origin))) continue;
+    if (!hasAdvisory(process, origin) || (!isFix && process.argv.includes('--security'))) continue;
     const version = withEpoch(to).replace(/^0:/, '');
     process.out(`FEDORA-2026-0123456789 ${isFix ? 'security Important' : 'bugfix None'} ${name}-${version}.x86_64 2026-02-01 12:00:00`);
   }

@@ -50,10 +50,10 @@ import { runningProgramNamesScript } from '../../../src/clients/linux/server-pro
 import { unlockedItemsScript } from '../../../src/clients/linux/unlocked.ts';
 import { aptPolicyScript } from '../../../src/clients/apt/pinned-fixes.ts';
 import { apkPinnedUpdatesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/pinned-updates.ts';
-import { printChangeTimes, printPackageRepositories, printPinnedUpdates } from '../packages/apk.ts';
+import { printChangeTimes, printIndexDates, printPackageRepositories, printPinnedUpdates } from '../packages/apk.ts';
 import { printReleaseDates } from '../packages/apt-get.ts';
 import { releaseDatesScript } from '../../../src/clients/apt/release-dates.ts';
-import { apkRepositoriesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/repositories.ts';
+import { apkIndexesScript, apkRepositoriesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/repositories.ts';
 import { pastUpgradesScript } from '../../../src/clients/apt/past-upgrades.ts';
 import { apkChangeTimesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/change-times.ts';
 import { simulatedZfsSaveScripts } from '../storage/zfs-save.ts';
@@ -95,6 +95,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === apkPinnedUpdatesScript) return printPinnedUpdates(process);
   if (flag === '-c' && script === releaseDatesScript) return printReleaseDates(process);
   if (flag === '-c' && script === apkRepositoriesScript) return printPackageRepositories(process);
+  if (flag === '-c' && script === apkIndexesScript) return printIndexDates(process);
   if (flag === '-c' && script === apkChangeTimesScript) return printChangeTimes(process);
   if (flag === '-c' && script === loadedFilesScript) return printLoadedFiles(process);
   if (flag === '-c' && script === serviceFilesScript) return printServiceFiles(process);

@@ -3,7 +3,7 @@ import type { ReleaseDate } from '../../model/inventory/fix-source.ts';
 import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
 import { matchOutputOrThrow, nonEmptyLines, textQuery, type Query } from '../core/query.ts';
 
-/** It adds the field `Foreign` to a repository without a list for the machine's architecture. grep exits with 1 if no file has the others. */
+/** It adds the field `Foreign` to a repository without a list for the machine's architecture. grep exits with 1 if no file has a date. */
 export const releaseDatesScript = `lists= arch=
 eval "$(apt-config shell lists Dir::State::lists/d arch APT::Architecture)"
 cd "$lists" || exit
@@ -12,21 +12,19 @@ exists() { [ -e "$1" ]; }
 for file; do
   [ ! -e "$file" ] || exists "\${file%_*Release}"_*_binary-"$arch"_Packages* || echo "$file:Foreign:"
 done
-[ ! -e "$1" ] || grep -HE '^(Origin|Date):' -- "$@" || [ $? = 1 ]`;
+[ ! -e "$1" ] || grep -H '^Date:' -- "$@" || [ $? = 1 ]`;
 
 /** apt names a release file after its address, with `_` for each slash. Source: seen with apt 2.6. */
 export const releaseDatesQuery: Query<readonly ReleaseDate[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', releaseDatesScript, 'apt-dates'),
   (text, source) => {
     const fields = nonEmptyLines(text).map((line) =>
-      matchOutputOrThrow(line.slice(0, 1000), /^(.+)_(?:In)?Release:(Origin|Date|Foreign):(.*)$/s, 'a release file', source),
+      matchOutputOrThrow(line.slice(0, 1000), /^(.+)_(?:In)?Release:(Date|Foreign):(.*)$/s, 'a release file', source),
     );
-    const origins = new Map(fields.flatMap(([file, field, value]) => (field === 'Origin' ? [[file, value.trim()] as const] : [])));
     const foreign = new Set(fields.flatMap(([file, field]) => (field === 'Foreign' ? file : [])));
     return fields.flatMap(([file, field, value]) => {
       const atMs = field === 'Date' ? Date.parse(value.trim()) : Number.NaN;
-      const suite = (file.split('_dists_').at(-1) ?? '').replaceAll('_', '/');
-      return Number.isNaN(atMs) ? [] : { suite, origin: origins.get(file) ?? '', atMs, ...(foreign.has(file) ? { isForeign: true } : {}) };
+      return Number.isNaN(atMs) ? [] : { listName: file, atMs, ...(foreign.has(file) ? { isForeign: true } : {}) };
     });
   },
 );

@@ -96,7 +96,9 @@ const rowSchema = z.object({
       readAtMs: timeMs,
       isCommandOnly: z.literal(true).exactOptional(),
       listsFetchedAtMs: queryResult(timeMs),
-      missingFixSource: z.object({ why: text, fix: advice.exactOptional() }).exactOptional(),
+      missingFixSource: z
+        .object({ why: text, fix: advice.exactOptional(), onlyFor: z.enum(['ceph', 'microcode']).exactOptional() })
+        .exactOptional(),
       updates: references,
       unnamedUpdates: count.exactOptional(),
       marksNoFixes: z.literal(true).exactOptional(),

@@ -34,8 +34,9 @@ const standingCauses: readonly ExposureCause[] = [
 const maxUnseenMs = 90 * 86_400_000;
 const exposurePrefix = 'exposure/';
 
-/** Lists the held or withheld packages, the pinned kernel or the release, each of which is a cause of its own. */
+/** Lists the held or withheld packages, the pinned kernel, the release or the source, each of which is a cause of its own. */
 export function listCauseDetails({ exposure, cause }: Judgement): readonly string[] | undefined {
+  if (exposure.kind === 'unreadable') return exposure.onlyFor && [exposure.onlyFor];
   if (exposure.kind === 'out-of-support') return [exposure.release.name];
   if (exposure.kind === 'kernel-pinned') return [exposure.kernel];
   return 'packages' in exposure && ['package-hold', 'rejected', 'withheld'].includes(cause) ? exposure.packages : undefined;

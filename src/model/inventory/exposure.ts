@@ -6,7 +6,7 @@ import { omitUndefined } from '../omit-undefined.ts';
 import { isProxmoxKernelPackage, type WithholdingCause } from '../packages/package-set.ts';
 import { compareVersions } from '../packages/version.ts';
 import type { RichText } from '../text/rich-text.ts';
-import type { InventoryRow, OpenFix, PendingUpdate, Release, UpdateReading } from './inventory.ts';
+import type { InventoryRow, MissingFixSource, OpenFix, PendingUpdate, Release, UpdateReading } from './inventory.ts';
 import { assessInventoryRow, getSupportEndMs, hasSupportEnded, maxInventoryAgeMs } from './status.ts';
 import { getFixName, listOfferedFixes } from './offered-fixes.ts';
 import { isLastingSeries } from './reinstalls.ts';
@@ -29,7 +29,7 @@ export type MissingFixReason =
 export type Exposure = { readonly sinceMs: number } & (
   | (MissingFixReason & { readonly packages: readonly string[]; readonly mayBeOrdinary?: true })
   | { readonly kind: 'out-of-support'; readonly release: Release }
-  | { readonly kind: 'unreadable'; readonly why: string }
+  | ({ readonly kind: 'unreadable' } & Pick<MissingFixSource, 'why' | 'onlyFor'>)
 );
 
 /** Returns the machine's oldest exposure. */
@@ -70,7 +70,9 @@ function listUnreadable(row: InventoryRow, nowMs: number): readonly Exposure[] {
   const wasUnreadable = row.isStopped === true && row.unreadableSinceMs !== undefined;
   const why = wasUnreadable ? 'it could not be read when it last ran' : explainUnreadable(row, nowMs);
   const sinceMs = row.unreadableSinceMs ?? row.reading?.readAtMs ?? row.checkedAtMs ?? nowMs;
-  return why === undefined || nowMs - sinceMs <= maxInventoryAgeMs ? [] : [{ kind: 'unreadable', why, sinceMs }];
+  if (why === undefined || nowMs - sinceMs <= maxInventoryAgeMs) return [];
+  const source = row.reading?.missingFixSource;
+  return [{ kind: 'unreadable', why, sinceMs, ...omitUndefined({ onlyFor: source?.why === why ? source.onlyFor : undefined }) }];
 }
 
 function listUndoneFixes({ reinstalls }: InventoryRow): readonly Exposure[] {

@@ -155,7 +155,7 @@ export interface UpdateReading {
   readonly marksNoFixes?: true;
   /** When the machine last fetched its package lists. Old lists hide updates, however recent the reading is. */
   readonly listsFetchedAtMs: QueryResult<number>;
-  /** This is set if no repository of the machine can show which security fixes it lacks. */
+  /** This is set if a source of security fixes that the machine needs is missing, or has stopped publishing. */
   readonly missingFixSource?: MissingFixSource;
   /** Every available update, including those that are withheld or that the configuration leaves out. */
   readonly updates: readonly PendingUpdate[];
@@ -182,6 +182,8 @@ export interface UpdateReading {
 export interface MissingFixSource {
   readonly why: string;
   readonly fix?: RichText;
+  /** It is set if the source serves only this software. A dismissal then does not cover the machine's other sources. */
+  readonly onlyFor?: 'ceph' | 'microcode';
 }
 
 export interface KeptBackFix extends Pick<PendingUpdate, 'name' | 'from' | 'to'> {

@@ -11,6 +11,9 @@ export interface Source {
   /** The release file's `Codename`, if it is not the configured suite. */
   readonly codename?: string;
   readonly ageDays?: number;
+  /** The end of its address. */
+  readonly path?: string;
+  readonly isEmpty?: true;
   readonly form?: 'deb822' | 'mirror-list';
 }
 
@@ -18,6 +21,7 @@ export interface SourceSet {
   readonly os: string;
   readonly sources: readonly Source[];
   readonly isNode?: true;
+  readonly installed?: Readonly<Record<string, string>>;
   readonly hasFixes: boolean;
 }
 

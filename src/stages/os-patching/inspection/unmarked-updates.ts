@@ -2,7 +2,9 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import type { PackageManagerName } from '../../../model/packages/package-manager.ts';
-import { dnfAdvisoriesQuery } from '../package-managers/dnf/clients/advisories.ts';
+import type { DnfRepository } from '../../../model/inventory/fix-source.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { dnfRepositoriesQuery, dnfRepositoryAdvisoriesQuery } from '../package-managers/dnf/clients/advisories.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { listUpgradingSchedules } from '../../../engine/schedules/schedule-scope.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -11,10 +13,16 @@ import { describeSettingsEdit } from '../machine/command-only.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 
-/** apk has no advisories, and with dnf it depends on the repositories. CentOS Stream publishes none. */
+/** apk has no advisories, and with dnf it depends on the repositories. */
 export async function marksNoFixes(manager: PackageManagerName, hostShell: HostShell): Promise<boolean> {
   if (manager !== 'dnf') return manager === 'apk';
-  const advised = await tryQuery(hostShell, dnfAdvisoriesQuery);
+  return lacksBaseAdvisories(hostShell, valueOrDefault(await tryQuery(hostShell, dnfRepositoriesQuery), []));
+}
+
+/** CentOS Stream publishes no advisories. Those of another repository, such as EPEL, say nothing about the base system. */
+export async function lacksBaseAdvisories(hostShell: HostShell, repositories: readonly DnfRepository[]): Promise<boolean> {
+  const ids = repositories.flatMap(({ id, part }) => (part === 'base' ? id : []));
+  const advised = await tryQuery(hostShell, dnfRepositoryAdvisoriesQuery(ids));
   return advised.known && advised.value.length === 0;
 }
 
