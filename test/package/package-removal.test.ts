@@ -43,7 +43,7 @@ test('lists the backups that stay on removal', async (t) => {
   const program = await SimulatedProgram.make({
     world: { nodes: { pve1: { pending: [] } }, guests: { 120: { kind: 'lxc', name: 'media', on: 'pve1', backup: 'none', inside: {} } } },
     ownNode: 'pve1',
-    config: 'guests.patch: { media: { backup: local, update: update-app } }',
+    config: 'guests.patch: { media: { snapshot: false, backup: local, update: update-app } }',
   });
   await program.runs();
   assert.match(
@@ -148,14 +148,16 @@ test('a downgrade hands only ended runs to a release that reads an earlier versi
       versions: [...new Set(text.match(/(?<=^\{"v":)\d+/gm)?.map(Number))],
     };
   };
-  assert.deepEqual(replaceWith('0.6.0'), { warns: true, versions: [5] });
-  assert.deepEqual(replaceWith('0.7.0'), { warns: true, versions: [5] });
-  assert.deepEqual(replaceWith('0.8.0'), { warns: true, versions: [5] });
-  assert.deepEqual(replaceWith('0.9.0'), { warns: true, versions: [5] });
+  assert.deepEqual(replaceWith('0.6.0'), { warns: true, versions: [6] });
+  assert.deepEqual(replaceWith('0.7.0'), { warns: true, versions: [6] });
+  assert.deepEqual(replaceWith('0.8.0'), { warns: true, versions: [6] });
+  assert.deepEqual(replaceWith('0.9.0'), { warns: true, versions: [6] });
+  assert.deepEqual(replaceWith('0.10.0'), { warns: true, versions: [6] });
   await runCommand(program, 'undrain pve2');
   assert.deepEqual(replaceWith('0.6.0'), { warns: false, versions: [1] });
   assert.deepEqual(replaceWith('0.7.0'), { warns: false, versions: [2] });
   assert.deepEqual(replaceWith('0.8.0'), { warns: false, versions: [3] });
   assert.deepEqual(replaceWith('0.9.0'), { warns: false, versions: [4] });
   assert.deepEqual(replaceWith('0.10.0'), { warns: false, versions: [5] });
+  assert.deepEqual(replaceWith('0.11.0'), { warns: false, versions: [6] });
 });
