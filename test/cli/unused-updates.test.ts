@@ -109,7 +109,9 @@ test('restarts an Alpine guest for a replaced library', async () => {
 });
 
 test('does not restart a guest without a way back, until it is asked to', async () => {
-  const { guest, warnings, until, publish, type } = await createSite({ edit: (config) => config.replace(/type:ct: \{.*/, 'type:ct: {}') });
+  const { guest, warnings, until, publish, type } = await createSite({
+    edit: (config) => config.replace(/type:ct: \{.*/, 'type:ct: { snapshot: false }'),
+  });
   publish();
   await until(9);
   assert.deepEqual([guest.interruptions.length, warnings.length], [0, 1]);

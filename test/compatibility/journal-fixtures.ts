@@ -14,6 +14,7 @@ import type { FaultContext } from '../../sim/faults/fault.ts';
 import { runScenario, type AgentMain, type ScenarioResult } from '../../sim/scenario/runner.ts';
 import { parseScenario, type Scenario } from '../../sim/scenario/scenario.ts';
 import { runProxrollAgent } from '../sim/scenario-agent.ts';
+import { keepOldSnapshotDefaults } from './old-defaults.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 export const journalsFolder = join(root, 'test', 'journals');
@@ -139,7 +140,8 @@ function readFixture(release: string, name: string): JournalFixture {
   const text = readFileSync(`${path}.jsonl`, 'utf8');
   const { run } = (JSON.parse(text.slice(0, text.indexOf('\n'))) as { event: { run: string } }).event;
   const yaml = readFileSync(`${path}.yaml`, 'utf8');
-  const scenario = parseScenario(restoreOldSimulation(yaml), relative(root, `${path}.yaml`));
+  const written = parseScenario(restoreOldSimulation(yaml), relative(root, `${path}.yaml`));
+  const scenario = { ...written, config: keepOldSnapshotDefaults(written.config) };
   return { title: `${release}/${name}`, scenario, yaml, text, run, state: parseJournal(run, text).state };
 }
 

@@ -57,6 +57,9 @@ export function watchProtections(world: World): ReadonlyMap<string, string> {
 
 function describeProtection({ backups, timers }: World, { vmid, node, snapshots, incomplete }: SimGuest): string {
   if (snapshots.some((name) => name !== 'vzdump' && !incomplete.has(name))) return 'snapshot';
-  const recent = backups.listOn(backupStorage, node).find((backup) => backup.vmid === vmid && backup.atMs > timers.now() - dayMs);
+  const recent = backups
+    .listOn(backupStorage, node)
+    .filter((backup) => backup.vmid === vmid && backup.atMs > timers.now() - dayMs)
+    .at(-1);
   return recent === undefined ? 'nothing' : `backup by ${recent.owner}`;
 }

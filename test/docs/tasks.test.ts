@@ -234,7 +234,7 @@ testTask('Patch all containers and their applications', {
     assert.equal(protections.size, 25);
     assert.deepEqual(Object.fromEntries(withoutSnapshot), {
       media: 'backup by proxroll',
-      downloads: 'backup by user',
+      downloads: 'backup by proxroll',
       audiobooks: 'backup by proxroll',
       syncthing: 'backup by proxroll',
       cameras: 'backup by proxroll',
@@ -245,7 +245,7 @@ testTask('Patch all containers and their applications', {
       ownBackups,
     );
     assert.deepEqual(
-      world.guests.all.filter(({ lock, snapshots }) => lock !== undefined || snapshots.length > 0),
+      world.guests.all.flatMap(({ name, lock, snapshots }) => (lock !== undefined || snapshots.length > 1 ? name : [])),
       [],
     );
   },

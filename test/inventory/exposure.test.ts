@@ -167,7 +167,7 @@ test('an update behind a pin counts like a held one, and the advice names the pi
 });
 
 test('old code after an update of apk shows in the row until a restart, and gets a monthly reminder', async () => {
-  const program = await createProgram({ pending: [apkUpdate], system: 'alpine' });
+  const program = await createProgram({ pending: [apkUpdate], system: 'alpine' }, {}, { 120: { name: 'wiki', snapshot: false } });
   await refresh(program);
   await program.runs();
   assert.deepEqual(await refresh(program), ['0 days: a possible security fix for libssl3 is installed, but not in use until a restart']);

@@ -38,10 +38,10 @@ test('repairs a broken guest after a confirmation, ends its damage and reports t
     /libexpat1 from 2.7.1-2\+deb13u1 back to 2.7.1-2.* since 2026-03-02 03:00 UTC \(5 h/,
   );
   assert.match(await call('status --verbose'), /proxroll rollback 110 --snapshot proxroll-\S+/);
-  assert.match(await call('rollback wiki', 0, 'n'), /its present state cannot be saved.*Nothing was started/);
+  assert.match(await call('rollback wiki', 0, 'n'), /is saved on its ZFS storage first.*Nothing was started/);
   assert.equal(hasUpdate(), true);
   assert.match(await call('rollback wiki', 0, 'y'), /wiki was rolled back to its state of 03:00\./);
-  assert.deepEqual([guest.up, hasUpdate(), guest.snapshots], [true, false, []]);
+  assert.deepEqual([guest.up, hasUpdate(), guest.snapshots], [true, false, ['proxroll-20260302-0300-a601']]);
   const status = await call('status --verbose');
   assert.doesNotMatch(status, /needs repair/);
   assert.match(status, /Open problem.*lacks security fixes since a requested rollback of libexpat1/);
@@ -64,7 +64,7 @@ for (const [title, spec] of [
   });
 
 test('takes a verified update back from its backup', async () => {
-  const { call, hasUpdate } = await patchOvernight('backup: usb', {}, false);
+  const { call, hasUpdate } = await patchOvernight('snapshot: false, backup: usb', {}, false);
   assert.match(await call('rollback wiki --yes', 0), /rolled back to its state of 03:00\..* back to its backup from 2026-03-02 03:00 UTC/);
   assert.equal(hasUpdate(), false);
 });
@@ -141,14 +141,17 @@ for (const [code, exit] of [
     assert.match(await call('history'), /20260302-0700-0a84 \S+ \S+ paused/);
   });
 
-for (const [storage, told] of [
-  ['thin', /second snapshot.*lvcreate/],
-  ['zfs', /backed up to usb.*is down for that whole backup.*pct restore NEW_VMID/],
+const mixedStorages = { storage: 'zfs', config: { mp0: 'thin:vm-110-disk-1,mp=/srv,backup=1,size=1G' } };
+
+for (const [storage, spec, told] of [
+  ['thin', { storage: 'thin' }, /second snapshot.*lvcreate/],
+  ['zfs', { storage: 'zfs' }, /saved on its ZFS storage.*zfs receive -o origin=/],
+  ['both', mixedStorages, /backed up to usb.*is down for that whole backup.*pct restore NEW_VMID/],
 ] as const)
   test(`takes a verified update back on ${storage}, and says how to get at what it has saved`, async () => {
-    const { site, call, hasUpdate } = await patchOvernight('snapshot: true, backup: usb', { storage }, false);
+    const { site, call, hasUpdate } = await patchOvernight('snapshot: true, backup: usb', spec, false);
     assert.match(await call('rollback wiki --yes', 0), told);
-    assert.match(await call('changes'), /with the data that a rollback has discarded \(kept until 2026-03-09/);
+    assert.match(await call('changes'), /with the data that a rollback has discarded \(kept until you delete it/);
     assert.match(await call('rollback wiki --yes', 3), /has already been taken back/);
     await site.passNights();
     assert.equal(hasUpdate(), false);
@@ -202,7 +205,7 @@ test('refuses if only an older update has a snapshot, and prints the command tha
 
 for (const ending of ['rollback wiki --yes', 'updates wiki --accept', 'updates --refresh'])
   test(`holds the snapshot after a failed save, until: ${ending === 'updates --refresh' ? 'it is deleted' : ending}`, async () => {
-    const { site, guest, call } = await patchOvernight('snapshot: true, backup: usb', { storage: 'zfs' }, false);
+    const { site, guest, call } = await patchOvernight('snapshot: true, backup: usb', mixedStorages, false);
     guest.backupFaults.push('fails');
     await call('rollback wiki --yes', 6);
     assert.doesNotMatch(await call('status --verbose', 6), /no longer open/);

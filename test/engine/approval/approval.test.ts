@@ -15,16 +15,17 @@ import { savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
 import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
-import { createTimerService, keepOldSnapshotDefaults } from '../../builders/stored-approval.ts';
+import { createTimerService } from '../../builders/stored-approval.ts';
 import { EngineHarness } from '../harness.ts';
 import { withSpec } from '../../builders/run-spec.ts';
+import { keepOldSnapshotDefaults } from '../../compatibility/old-defaults.ts';
 
 const folder = new URL('../../released/0.3.0/approvals/', import.meta.url);
 /** Digests were computed differently up to 0.3.0. What that release stored must still be honoured. */
 const legacyDigest = '273c56596656';
 
 async function createUpgradedService() {
-  const service = keepOldSnapshotDefaults(await createTimerService(readFileSync(new URL('nodes-and-guests.yaml', folder), 'utf8')));
+  const service = await createTimerService(readFileSync(new URL('nodes-and-guests.yaml', folder), 'utf8'), keepOldSnapshotDefaults);
   const stored = JSON.parse(readFileSync(new URL('nodes-and-guests.json', folder), 'utf8')) as Record<string, string>;
   for (const [path, text] of Object.entries(stored)) service.disk.files.set(path, text);
   return service;
