@@ -22,8 +22,8 @@
 
 # When nodes, guests and other machines may be patched: days and times, such as `sat,sun 04:00-08:00`, with the
 # same words for days as in `schedules`. If the end time is before the start time, the window ends on the next
-# day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty,
-# any time is allowed.
+# day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, a
+# schedule has four hours to begin its machines, and your own runs may work at any time.
 # (list of texts)
 #windows: []
 
@@ -345,8 +345,8 @@
 # Metrics for Prometheus; see `docs/metrics.md` for the list.
 #metrics:
 
-#   The folder of node_exporter's textfile collector. `proxroll.prom` is written there during a run and by
-#   `proxroll metrics`. If the folder does not exist, nothing is written.
+#   The folder of node_exporter's textfile collector. `proxroll metrics --textfile` writes `proxroll.prom`
+#   there. Runs and refreshes write it only if it exists or this key is set. The folder must exist.
 #   (text)
 #  textfile_folder: /var/lib/prometheus/node-exporter
 
