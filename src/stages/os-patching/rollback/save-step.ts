@@ -32,7 +32,7 @@ import {
   locateStepGuest,
   type GuestJobTargetAndState,
 } from '../guest-tasks/guest-jobs.ts';
-import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
+import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../machine/define-step.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { finishGuestJob } from '../copies/own-snapshots.ts';
 import { planRollbackSave } from '../saved-state/plan-save.ts';
@@ -63,6 +63,7 @@ export function withSaveDecision(shutDown: MachineStepHandler): MachineStepHandl
     remember: async (step, context) => {
       await assertGuestOutsideHa(step, context);
       // A node that cannot be reached is waited for. Otherwise the guest would count as one that cannot be saved.
+      await refreshMachineConnectionTarget(step, context);
       const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
       await watchNode(step, context, () => isGuestStopped(hostShell, guest));
       return { ...(await shutDown.remember?.(step, context)), ...(await decideSave(step, context)) };
