@@ -185,7 +185,7 @@ test('the plan, the rehearsal and the notice say what the timer skips', async ()
 
 for (const policy of ['shutdown', 'migrate'])
   test(`asks a VM that has ignored its shutdown before a container with the policy ${policy}`, async () => {
-    const config = `guests: { policy: { 101: shutdown, 110: ${policy} }, patch: { 110: { name: wiki } } }\n`;
+    const config = `guests: { policy: { 101: shutdown, 110: ${policy} }, patch: { 110: { name: wiki, snapshot: false } } }\n`;
     const program = await makeSite({ 101: desktop, 110: wiki }, config, { pve3: {} });
     assert.deepEqual(await fireTimer(program), { ...withoutPve2, rebooted: [], stopped: [110] });
     assert.deepEqual([hasFix(program, 'pve2'), hasFix(program, 110)], [true, true]);

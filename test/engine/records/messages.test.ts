@@ -21,7 +21,10 @@ test('excluded and stopped guests are no warning', async () => {
 });
 
 test('damage is reported when it begins, weekly, and when a refresh sees its end', async () => {
-  const site = await NightlySite.create({ 110: buildContainer('wiki', { pending: [securityFix] }) }, 'guests.patch: { type:ct: true }');
+  const site = await NightlySite.create(
+    { 110: buildContainer('wiki', { pending: [securityFix] }) },
+    'guests.patch: { type:ct: { snapshot: false } }',
+  );
   site.breakAtNextUpgrade(110);
   await site.passNights(9);
   assert.equal(site.messages.at(-1)?.outcome, 'still open: ct 110 (wiki), needs repair');

@@ -12,7 +12,7 @@ async function refresh({ program }: FailingSite): Promise<string> {
   return (await readOpenProblems(program.disk.open())).map(({ kind, isUnwatched }) => `${kind}${isUnwatched ? ' unwatched' : ''}`).join();
 }
 
-async function createAfterUpdate(settings = 'backup: usb', badVersions = ['libexpat1=1.1']): Promise<FailingSite> {
+async function createAfterUpdate(settings = 'snapshot: false, backup: usb', badVersions = ['libexpat1=1.1']): Promise<FailingSite> {
   const site = await FailingSite.create([{ pending: [fix] }, {}], settings, badVersions);
   await site.passNights(1);
   return site;
@@ -37,7 +37,7 @@ test('a withheld security fix stays open when the update command fails once and 
 });
 
 for (const [settings, kind] of [
-  ['backup: usb', 'damage'],
+  ['snapshot: false, backup: usb', 'damage'],
   ['snapshot: true', 'failure'],
 ] as const)
   test(`excluding a guest only stops watching its ${kind}, until a person accepts it`, async () => {
@@ -65,7 +65,7 @@ test('a broken guest whose journal is lost keeps its backup until a person gives
 });
 
 test('damage that only a refresh has seen outlasts the loss of the records', async () => {
-  const site = await createAfterUpdate('backup: usb', []);
+  const site = await createAfterUpdate('snapshot: false, backup: usb', []);
   site.nightly.setUnits(110, [], ['web.service']);
   assert.equal(await refresh(site), 'damage');
   await install(site, 'one');
@@ -86,7 +86,7 @@ test('a repair that does not last opens the problem again, with its backup', asy
 });
 
 test('the restart for a later update does not repair a slow crash loop', async () => {
-  const site = await FailingSite.create([{ pending: [fix] }], 'backup: usb');
+  const site = await FailingSite.create([{ pending: [fix] }], 'snapshot: false, backup: usb');
   startCrashLoop(site.program.world, site.getSystem(110), { name: 'web.service', package: 'libexpat1', upMs: 600_000 });
   await site.passNights(1);
   assert.equal(await refresh(site), 'damage');
@@ -96,7 +96,7 @@ test('the restart for a later update does not repair a slow crash loop', async (
 });
 
 test('a guest that misses its check after an update keeps that backup until it has had one', async () => {
-  const site = await createAfterUpdate('backup: usb', []);
+  const site = await createAfterUpdate('snapshot: false, backup: usb', []);
   const guest = site.program.world.guest(110);
   guest.status = 'stopped';
   await refresh(site);

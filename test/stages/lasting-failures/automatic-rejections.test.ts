@@ -131,7 +131,7 @@ test('fails a command that gets around an automatic rejection', async () => {
 });
 
 test('does not repeat an update that was rolled back by hand, also after a further update', async () => {
-  const site = await FailingSite.create([{ pending: [app, fix] }], 'snapshot: keep', ['app=4']);
+  const site = await FailingSite.create([{ pending: [app, fix] }], 'snapshot: keep', ['app=4'], 'keep_snapshot_days: 0');
   const { world, clock } = site.program;
   await site.passNights(1);
   publishPackages(site.getSystem(110), [otherFix]);

@@ -29,7 +29,7 @@ test('patches the other guests in the first night if failing recipes leave their
 });
 
 test('patches the other guests in the second night if failing recipes leave their guests unverified', async () => {
-  const site = await FailingSite.create([failing, failing, { pending: [fix] }], "update: 'recipe:community-scripts'");
+  const site = await FailingSite.create([failing, failing, { pending: [fix] }], "snapshot: false, update: 'recipe:community-scripts'");
   assert.match((await site.passNights(2))[1] ?? '', /^112 libexpat1, 112 update-app(, 11[01] update-app){2}$/);
 });
 
@@ -81,7 +81,7 @@ test('stops a fix that fails its trial, and keeps the problem of the guest that 
 });
 
 test('says how to restart a guest whose failing command keeps a fix out of use', async () => {
-  const site = await FailingSite.create([{ ...failing, pending: [{ ...fix, name: 'libssl3t64' }] }], 'update: update-app');
+  const site = await FailingSite.create([{ ...failing, pending: [{ ...fix, name: 'libssl3t64' }] }], 'snapshot: false, update: update-app');
   await site.passNights(1);
   const status = await site.print('status', '--verbose');
   const advice = /Open problem.*a restart is due \(the security fix for libssl3t64 is not in use\).*? proxroll (.*?) run \d{8}-/.exec(
