@@ -46,12 +46,14 @@ export function createStartedVmReader(
     const { name } = node;
     const older = cluster.nodes.filter((other) => isNewer(node, other));
     const vms = guests
-      .filter((guest) => guest.kind === 'qemu' && guest.node === name && mayGuestBeRunning(guest))
+      .filter((guest) => guest.kind === 'qemu' && guest.node === name)
       .filter((guest) => older.some((target) => mayMoveTo(guest, target.name)));
     if (!node.online || vms.length === 0) return;
     const shell = getHostShell(context, name);
     const pids = await tryQuery(shell, vmProcessesQuery);
-    const started = vms.flatMap(({ vmid }) => {
+    // The list of guests lags behind a start by some seconds.
+    const running = vms.filter((guest) => mayGuestBeRunning(guest) || (pids.known && pids.value[guest.vmid] !== undefined));
+    const started = running.flatMap(({ vmid }) => {
       // A process id says nothing after a boot.
       if (!pids.known || booted.has(name)) return [{ vmid, process: undefined }];
       const pid = pids.value[vmid];
