@@ -8,7 +8,7 @@ import { buildContainer, NightlySite } from '../../../engine/records/nightly-sit
 
 const update = (name: string) => ({ name, from: '1', to: '2', origin: 'Debian:13/stable' });
 const bindMount = { config: { mp0: '/srv/films,mp=/films' } };
-const config = 'guests.patch: { type:ct: { snapshot: if-possible, backup: usb } }';
+const config = 'guests.patch: { type:ct: { snapshot: if-possible, backup: usb } }\nkeep_snapshot_days: 0';
 
 async function createWiki(more: Partial<GuestSpec> = {}) {
   const spec = { pending: [update('wiki')], containers: ['worker'], services: ['wiki.service', 'postgresql@17-main.service'] };
