@@ -5,6 +5,7 @@
 const masks: readonly (readonly [RegExp, string])[] = [
   [/^T\+\d+:\d\d:\d\d {2}/, ''],
   [/(?<!\d)\d{8}-\d{4}(?=-[\da-f]{4})/g, 'DATE-TIME'],
+  [/\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d/g, 'DATE-TIME'],
   [/\b\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?\b/g, 'DATE TIME'],
   [/(?<![\w.])\d+ (ms|s|min|h|d)( \d+ (s|min|h))?(?![\w-])/g, 'DURATION'],
 ];
