@@ -7,9 +7,11 @@ import { isMachineStep } from '../../model/plan/step.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { defaultScheduleName, getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { measureAge } from '../../model/time/age.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { getEffectiveStepStatus, isRunUnattended, type RunState } from '../journal/run-state.ts';
+import { readTimeline } from '../journal/timeline.ts';
 import { listChangedNodes } from '../outcome/changed-nodes.ts';
 
 export const maxStartDelayHours = 4;
@@ -26,16 +28,18 @@ export function getLatestStartMs(state: RunState, windows: readonly string[]): n
 }
 
 /** Returns how long the run's present work may wait before it is too late. */
-export function getTimeToLatestStartMs({ state, runtime: { config, ports } }: RunContext): number {
+export function getTimeToLatestStartMs(context: RunContext): number {
+  const { state } = context;
   const { plan, nodesDone } = state();
-  const leftMs = getLatestStartMs(state(), config.windows) - ports.clock.now();
+  const leftMs = measureTimeLeftMs(context);
   const hasOpenNodes = plan?.nodePlans.some(({ node }) => nodesDone.every((turn) => turn.node !== node)) === true;
   return leftMs < Infinity && hasOpenNodes && hasFirstNodeBegun(state()) ? Infinity : Math.max(0, leftMs);
 }
 
 /** @throws PauseError with the code `schedule.late`, for which the run is postponed. */
-export function assertNotTooLate(machine: string, { state, runtime: { config, ports } }: RunContext): void {
-  if (ports.clock.now() <= getLatestStartMs(state(), config.windows)) return;
+export function assertNotTooLate(machine: string, context: RunContext): void {
+  const { state } = context;
+  if (measureTimeLeftMs(context) >= 0) return;
   const isNodeWork = state().plan?.machines?.some(({ node }) => node === machine) !== true;
   if (isNodeWork && hasFirstNodeBegun(state())) return;
   const name = getScheduleName(state());
@@ -45,6 +49,14 @@ export function assertNotTooLate(machine: string, { state, runtime: { config, po
     evidence: `the run was due on ${formatWeekdayDateTime(getScheduledTimeMs(state()))}`,
     advice: rich`wait for the next scheduled run, and set ${key} if it needs longer; to patch the remaining machines now: ${cmd`proxroll resume`}`,
   });
+}
+
+/** Real time counts from the journal entry that has the schedule's time, so a correction of the clock does not end the run. */
+function measureTimeLeftMs(context: RunContext): number {
+  const state = context.state();
+  const { beganAtMs, resumedAtMs = beganAtMs } = state;
+  const recordedAtMs = getScheduledTimeMs(state) > beganAtMs ? resumedAtMs : beganAtMs;
+  return getLatestStartMs(state, context.runtime.config.windows) - recordedAtMs - measureAge(readTimeline(context), recordedAtMs).ms;
 }
 
 function hasFirstNodeBegun(state: RunState): boolean {

@@ -69,7 +69,7 @@ function getRefusal(turn: ScheduleTurn | 'not-due'): string {
 }
 
 test('a start that has waited keeps the time of its schedule', async () => {
-  const service = new Service().withQueue('06:29', [guestsStart]);
+  const service = new Service(named).withQueue('06:29', [guestsStart]);
   await service.start('06:30');
   assert.deepEqual(service.dueTimesMs, [at('05:00')]);
 });
