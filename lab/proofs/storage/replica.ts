@@ -24,10 +24,11 @@ export async function withReplica(pool: AttachedPool, play: () => Promise<readon
     stopListening();
     void pool.disturb(() => host.run(sync(2, getName(1))));
   });
+  const { intercept } = pool;
   pool.intercept = async (argv, run) => {
     // This is Proxmox VE's check, before which it deletes the replication snapshots that are in the way.
     if (argv.join(' ').includes(' -s creation ')) await host.run(['zfs', 'destroy', `${argv.at(-1) ?? ''}@${getName(2)}`]);
-    return run();
+    return intercept(argv, run);
   };
   const verdicts = await play();
   const { exitCode, stderr } = await host.try(sync(3, pool.world.guest(120).rolledBackTo ?? ''));

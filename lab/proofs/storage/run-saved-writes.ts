@@ -3,6 +3,7 @@ import { bootFaults } from '../../../sim/faults/boots.ts';
 import type { FaultContext } from '../../../sim/faults/fault.ts';
 import { MiB, type GuestSpec } from '../../../sim/world/spec.ts';
 import { zfsSaveRoot, zfsSaveSnapshot } from '../../../src/model/guests/zfs-save.ts';
+import type { Argv } from '../../../src/ports/shell.ts';
 import { zfsSaveScripts } from '../../../src/stages/os-patching/clients/zfs-save.ts';
 import { SimulatedProgram } from '../../../test/cli/simulated-program.ts';
 import { Repositories } from '../../../test/year/repositories.ts';
@@ -43,9 +44,10 @@ export function runSavedWritesTrial(host: VmHost, trial: SavedWritesTrial): Prom
     const program = await createProgram(real, trial, guests);
     const pool = new AttachedPool(program.world, real, false);
     try {
+      const durations = timeSaveCommands(pool);
       const play = (): Promise<readonly Verdict[]> => playTrial(program, pool, trial, guests);
       const verdicts = [...(await (trial.isReplicated ? withReplica(pool, play) : play()))];
-      const log = program.log.split('\n');
+      const log = [...program.log.split('\n'), ...durations];
       if (encryption === 'pool' && real instanceof RealZfsPool) await real.changeKey();
       verdicts.push(...(await judgeWrites(host, guests, log, trial.refusal === undefined)));
       for (const guest of guests) await guest.stop();
@@ -151,6 +153,25 @@ async function rollBackOnRequest(program: SimulatedProgram, updates: number, gue
   program.log = (await program.calls(['saves', '120'])).out;
 }
 
+/** On ZFS, one script saves all volumes. On LVM-thin, each has its own command. */
+function isSaveCommand(argv: Argv): boolean {
+  return argv[2] === zfsSaveScripts.create || /^lvcreate -n \S+-saved /.test(argv.join(' '));
+}
+
+/** Returns a list that gets a line for each command of a save. The run's log has only simulated times. */
+function timeSaveCommands(pool: AttachedPool): readonly string[] {
+  const lines: string[] = [];
+  const { intercept } = pool;
+  pool.intercept = async (argv, run) => {
+    const startedMs = performance.now();
+    const outcome = await intercept(argv, run);
+    const seconds = ((performance.now() - startedMs) / 1_000).toFixed(1);
+    if (isSaveCommand(argv)) lines.push(`a command of the save ended after ${seconds} s, with exit code ${outcome.exitCode}`);
+    return outcome;
+  };
+  return lines;
+}
+
 const firstStreamScript = `until ls ${zfsSaveRoot}/tank/*/ | grep -qv 'part$'; do sleep 0.1; done`;
 
 /** The power fails when the save, or the rollback, has done the first of two volumes. */
@@ -159,7 +180,7 @@ function cutPowerOnce(pool: AttachedPool, when: NonNullable<SavedWritesTrial['po
   const { intercept } = pool;
   pool.intercept = async (argv, run) => {
     const isScript = argv[2] === zfsSaveScripts.create;
-    const isDue = when === 'in-save' ? isScript || /^lvcreate -n \S+-saved /.test(argv.join(' ')) : argv[1] === 'rollback';
+    const isDue = when === 'in-save' ? isSaveCommand(argv) : argv[1] === 'rollback';
     if (!isDue) return intercept(argv, run);
     pool.intercept = intercept;
     await real.host.run(['sync', '--file-system', '/']);
