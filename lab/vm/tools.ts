@@ -35,12 +35,18 @@ export async function prepareEmulatorTools(suite: Suite): Promise<EmulatorTools>
 /** cx16 is disabled because QEMU 7.2 sometimes corrupts the flags after cmpxchg16b, which crashes the kernel. */
 const cpuModel = 'qemu64,-cx16';
 
+/**
+ * QEMU 7.2 omits the guest's memory barriers on a machine that can have only one CPU, which can lose a virtio notification. That is the
+ * suspected cause of two hangs, but it has not been reproduced. The second CPU is never plugged in.
+ */
+const cpuCount = '1,maxcpus=2';
+
 /** Returns the start of QEMU's command line: a PC with one emulated CPU and no devices but a serial port, which writes to a file. */
 export function buildQemuCommand({ machine }: EmulatorTools, memoryMib: number, serialFile: string): readonly [string, ...string[]] {
   return [
     join(machine, 'usr/bin/qemu-system-x86_64'),
     ...['-L', join(machine, 'usr/share/qemu'), '-L', join(machine, 'usr/share/seabios')],
-    ...['-machine', 'q35', '-accel', 'tcg', '-cpu', cpuModel, '-m', String(memoryMib)],
+    ...['-machine', 'q35', '-accel', 'tcg', '-cpu', cpuModel, '-smp', cpuCount, '-m', String(memoryMib)],
     ...['-display', 'none', '-nodefaults', '-serial', `file:${serialFile}`],
   ];
 }
