@@ -93,6 +93,9 @@ export const noSecrets: SecretSourceReader = {
 /** Simulates a terminal at which a user answers prompts. */
 export type InteractiveTerminal = Pick<CliEnvironment, 'out' | 'err' | 'prompt' | 'onInterrupt'>;
 
+/** A simulated cluster with its time, and proxroll's state folder in it. */
+type SimulatedSite = Pick<SimulatedProgram, 'clock' | 'world' | 'disk'>;
+
 export class SimulatedProgram {
   readonly clock: VirtualClock;
   readonly world: World;
@@ -134,19 +137,24 @@ export class SimulatedProgram {
   #parsed: { readonly text: string; readonly loaded: ReturnType<typeof parseConfigText> } | undefined;
   #carried: SimAgent<ExitCode> | undefined;
 
-  private constructor(setting: SimulatedProgramOptions, read: ResolvedSecrets) {
+  private constructor(setting: SimulatedProgramOptions, read: ResolvedSecrets, earlier?: SimulatedSite) {
     process.env['TZ'] = 'UTC';
     this.#setting = setting;
     this.#read = read;
     this.#config = setting.config;
-    this.clock = new VirtualClock(setting.pace === undefined ? {} : { pace: setting.pace });
-    this.world = new World(setting.world, this.clock, new SeededRandom(1));
-    this.disk = new SimDisk(this.clock);
+    this.clock = earlier?.clock ?? new VirtualClock(setting.pace === undefined ? {} : { pace: setting.pace });
+    this.world = earlier?.world ?? new World(setting.world, this.clock, new SeededRandom(1));
+    this.disk = earlier?.disk ?? new SimDisk(this.clock);
     this.http = new SimHttp(this.world.timers, setting.services ?? {}, createSimHttpRouter(this.world, setting.ownNode));
   }
 
   static async make(setting: SimulatedProgramOptions): Promise<SimulatedProgram> {
     return new SimulatedProgram(setting, await readSimulatedSecrets(setting.config, setting.places));
+  }
+
+  /** Continues with what something else has left, such as a scenario. */
+  static async takeOver(site: SimulatedSite, ownNode: string, config: string): Promise<SimulatedProgram> {
+    return new SimulatedProgram({ world: site.world.spec, ownNode, config }, await readSimulatedSecrets(config), site);
   }
 
   /** Reads the receivers and their secrets again, after the configuration has changed. */

@@ -3,12 +3,14 @@ import type { FaultContext } from '../../../sim/faults/fault.ts';
 import { parseActionTrigger } from '../../../sim/scenario/action-trigger.ts';
 import { runScenario } from '../../../sim/scenario/runner.ts';
 import { parseScenario, type Scenario, type ScenarioAction } from '../../../sim/scenario/scenario.ts';
+import { SimulatedProgram } from '../../../test/cli/simulated-program.ts';
 import { runProxrollAgent } from '../../../test/sim/scenario-agent.ts';
-import type { Verdict } from '../../verification/verdict.ts';
+import { findMissingText, type Verdict } from '../../verification/verdict.ts';
 import type { VmHost } from '../../vm/host.ts';
 import { AttachedPool } from './attached-pool.ts';
+import { listCommandsOfRefusal, Operator } from './operator.ts';
 import { withRealPool, type VolumeContent } from './real-pool.ts';
-import { toArgv, type PoolUsage } from './setup.ts';
+import type { PoolUsage } from './setup.ts';
 import type { Trial } from './trials.ts';
 import { buildWorldSpec, getVmid } from './world.ts';
 
@@ -39,7 +41,9 @@ export function runTrial(host: VmHost, trial: Trial): Promise<TrialResult> {
       if (says !== undefined) verdicts.push({ obligation: `the run says ${says}`, held: says.test(log.join('\n')), seen: 'it does not' });
       if (beforeAdvice !== undefined) {
         await pool.clock.drive(beforeAdvice(pool, context));
-        verdicts.push(judgeList('the printed commands work', await followAdvice(pool, log)));
+        const site = { clock: pool.clock, world: pool.world, disk: context.agent.disk };
+        const program = await SimulatedProgram.takeOver(site, scenario.ownNode, JSON.stringify(scenario.config));
+        verdicts.push(...(await followAdvice(new Operator(program, log), pool, trial)));
         verdicts.push(...(await judgeGuests('after the printed commands', pool, 'original')));
       }
       return { log, verdicts: [...verdicts, judgeList('the simulator accepts each change that the real pool does', pool.disagreements)] };
@@ -74,6 +78,18 @@ function buildScenario(trial: Trial, usage: PoolUsage, getPool: (context: FaultC
   };
 }
 
+async function followAdvice(operator: Operator, pool: AttachedPool, { refusal, content }: Trial): Promise<readonly Verdict[]> {
+  const verdicts: Verdict[] = [];
+  let commands = operator.findRollbackAdvice();
+  if (refusal !== undefined) {
+    const text = await operator.readRefusal(commands);
+    verdicts.push(judgeList('the rollback is refused, and names what is in its way', findMissingText(text, refusal)));
+    verdicts.push(...(await judgeGuests('after the refusal', pool, content)));
+    commands = listCommandsOfRefusal(text);
+  }
+  return [...verdicts, judgeList('the printed commands work', await operator.type(commands))];
+}
+
 function judgeList(obligation: string, problems: readonly string[]): Verdict {
   return { obligation, held: problems.length === 0, seen: problems.join('; ') };
 }
@@ -88,21 +104,4 @@ async function judgeGuests(when: string, { real, world }: AttachedPool, expected
       problems.push(`${title} is ${status}, with lock ${lock ?? 'none'}`);
   }
   return [judgeList(`${when}, the disk is ${expected}, and each guest with a disk runs`, problems)];
-}
-
-const commandPattern = String.raw`(?:qm|pct|zfs|lvcreate)(?: [\w@#/.:'-]+)+`;
-const advicePattern = new RegExp(`on pve1: (${commandPattern}(?:(?:; | && )${commandPattern})*)`, 'g');
-
-/** Types the last printed commands that roll the guest back. Returns the first failure. */
-async function followAdvice({ world, clock }: AttachedPool, log: string[]): Promise<readonly string[]> {
-  const offers = [...log.join('\n').matchAll(advicePattern)].map(([, text = '']) => text).filter((text) => /(qm|pct) rollback/.test(text));
-  const commands = offers.at(-1)?.split(/; | && /) ?? [];
-  if (commands.length === 0) return ['none were printed'];
-  for (const command of commands) {
-    const argv = toArgv(command.replaceAll("'", ''));
-    const { exitCode, stderr } = await clock.drive(world.log.withoutRecordingCommands(() => world.execute(world.node('pve1'), argv)));
-    log.push(`$ ${command}`);
-    if (exitCode !== 0) return [`${command}: ${stderr.trim()}`];
-  }
-  return [];
 }

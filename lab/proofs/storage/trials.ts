@@ -23,6 +23,8 @@ export interface Trial {
   readonly says?: RegExp;
   /** If this is set, the operator does it after the run and then types the printed commands, which must roll the guest back. */
   readonly beforeAdvice?: Disturbance;
+  /** `proxroll rollback` must first refuse with this text, and print the commands that clear its way. Otherwise it must not refuse. */
+  readonly refusal?: RegExp;
 }
 
 const buildVolume = (name: string, isThick = false): VolumeSetup => ({ name, sizeMib: isThick ? 384 : 512, dataMib: 16, isThick });
@@ -68,7 +70,7 @@ export const trials: Readonly<Record<string, Trial>> = {
   },
   'run-thin-threshold': {
     ...{ setup: { ...thinPool, threshold: 50 }, guests: brokenGuest, faults: { [afterUpgrade]: useTo(55) } },
-    ...{ content: 'changed', says: /threshold/, beforeAdvice: useTo(10) },
+    ...{ content: 'changed', says: /threshold/, beforeAdvice: useTo(10), refusal: /no room for a second snapshot/ },
   },
   'run-thin-fills-and-is-freed': {
     ...{ setup: thinPool, guests: brokenGuest, content: 'original' },
@@ -99,7 +101,7 @@ export const trials: Readonly<Record<string, Trial>> = {
     setup: { type: 'zfspool', sizeMib: 1536, volumes: [buildVolume('vm-120-disk-0', true)] },
     guests: { 120: { ...buildGuest(80, true), config: { agent: '1' } } },
     // The update writes 320 MiB within its reservation, and about 280 MiB are then free.
-    ...{ faults: { [afterUpgrade]: useTo(78) }, content: 'changed', beforeAdvice: useTo(50) },
+    ...{ faults: { [afterUpgrade]: useTo(78) }, content: 'changed', beforeAdvice: useTo(50), refusal: /the save needs/ },
   },
   'run-zfs-bookmark': {
     setup: subvolPool,
@@ -107,6 +109,7 @@ export const trials: Readonly<Record<string, Trial>> = {
     faults: { [afterUpgrade]: add('bookmark') },
     content: 'changed',
     beforeAdvice: nothing,
+    refusal: /subvol-120-disk-0#sync_1/,
   },
   'run-zfs-hold': {
     setup: subvolPool,
@@ -114,5 +117,6 @@ export const trials: Readonly<Record<string, Trial>> = {
     faults: { [afterUpgrade]: add('held-snapshot') },
     content: 'changed',
     beforeAdvice: nothing,
+    refusal: /subvol-120-disk-0@sync_1/,
   },
 };
