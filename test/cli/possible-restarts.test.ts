@@ -96,7 +96,10 @@ test('announces no restart for an update that fixes nothing, and gives that plan
 });
 
 test('leaves a restart that was forbidden at the approval as remaining work, which the advised command does', async () => {
-  const program = await createProgram({ pending: [securityFix] }, `${approvedPlans}guests.patch: { 110: { name: shop, reboot: never } }`);
+  const program = await createProgram(
+    { pending: [securityFix] },
+    `${approvedPlans}guests.patch: { 110: { name: shop, snapshot: false, reboot: never } }`,
+  );
   await program.calls(['approve', '--yes']);
   program.config = `${approvedPlans}${patchShop}`;
   assert.equal(await readGuestsDown(program), 'none');

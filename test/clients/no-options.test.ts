@@ -416,6 +416,7 @@ const configured = new Set([
 const makers = new Set([
   ...['readPinnedSimulation', 'simulateWithPins', 'limitToApprovedVersions', 'addRejections', 'addFailedSet', 'liftRejections'],
   ...[
+    'buildSystemctlArgv',
     'readOnlyCommand',
     'mutatingCommand',
     'runCommandOrThrow',

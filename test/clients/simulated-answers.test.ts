@@ -31,6 +31,8 @@ function allQueries(): Readonly<Record<string, Query<unknown>>> {
 const onlyInClusters = ['quorumQuery', 'corosyncLinksQuery', 'connectedCorosyncLinkIdsQuery', 'qdeviceQuery'];
 /** No preset has a pinned kernel. */
 const onlyWithPin = 'kernelPinTimeQuery';
+/** No node has Docker. */
+const onlyWithDocker = 'publishedPortsQuery';
 const onlyWithCeph = ['cephStatusQuery', 'osdTreeQuery', 'osdMapQuery', 'cephDaemonsQuery', 'activeCephManagerQuery', 'cephFsQuery'];
 
 for (const [name, spec] of Object.entries(presetWorlds).filter(([, { nodes }]) => Object.keys(nodes).length > 0))
@@ -46,6 +48,7 @@ for (const [name, spec] of Object.entries(presetWorlds).filter(([, { nodes }]) =
     const asked = Object.entries(queries).filter(
       ([query]) =>
         query !== onlyWithPin &&
+        query !== onlyWithDocker &&
         (world.nodes.length > 1 || !onlyInClusters.includes(query)) &&
         (spec.ceph !== undefined || !onlyWithCeph.includes(query)),
     );

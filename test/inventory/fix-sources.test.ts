@@ -71,6 +71,9 @@ test('dismissing the source of microcode does not silence a mirror that freezes 
   assert.match((await site.type('dismiss pve1 --reason later')).output, /no reminder/);
   freeze(node, /proxmox/);
   await site.until(17);
+  assert.match((await site.type('status')).output, /1 machine needs attention[^]*published\s+nothing/);
+  // The email comes a week after the last one about this machine.
+  await site.until(21);
   assert.match(site.listWarnings().map(formatPlainTextBody).join(), /published\s+nothing/);
 });
 

@@ -41,7 +41,7 @@ const loggedAdvice = distinct(
 const commandWords = toSet(
   'cd clone manual schedule warning yes',
   'agent ahosts all apply approve autoremove bundle cancel certificates changes check chrony clean clear config corosync create delnode',
-  'delsnapshot demo deploy detail devices disable disabled dismiss do done drain dump edit enable err exec explain exporters format free fstrim generate',
+  'delsnapshot demo deploy destroy detail devices disable disabled dismiss do done drain dump edit enable err exec explain exporters format free fstrim generate',
   'get grep guests heal health help history hold ignored in info init install kernel key list loans logs lvmthin makestep mds metrics',
   'mgr migrate mon nginx node nodejs noout notify on oom osd out page pause pin ping plan policy pool proxlb proxpatch pvescheduler pvestatd',
   'qdevice reboot refresh rehearse reinstall reject release remove report restart restore resume revert rollback root run sed service set setup show',

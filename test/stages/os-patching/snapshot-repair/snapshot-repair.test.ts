@@ -196,6 +196,7 @@ test('warns once of a disk that cannot be recreated, and recreates it when the p
 
 test('repeats a repair that may have failed only for a missing disk', async () => {
   const { turn } = await interruptRollback();
+  await turn.recordSave();
   turn.guest.failingSnapshotOperations.set('rollback', 1);
   await turn.probe('roll-back');
   await turn.harness.advance(60_000);
