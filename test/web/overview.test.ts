@@ -116,7 +116,7 @@ test('answers a search for a CVE with the state of its fix on each machine, what
   for (const path of ['/?q=cve-2026-1111&show=unknown', '/packages?q=CVE-2026-1111&show=unclassified']) {
     const text = await page.getText(path);
     assert.match(text, /The fix for CVE-2026-1111 is pending on 1 machine and is running on 1 machine\. A machine that is not listed may/);
-    assert.match(text, /unknown for pve3, where data is missing, [^.]*\. Not searched: 1 guest that is not enrolled\./);
+    assert.match(text, /unknown for pve3 and pve2, where data is missing, [^.]*\. Not searched: 1 guest that is not enrolled\./);
     assert.match(text, /db vm 101 on pve2 libpq5 3.5.1-2 Pending .* pve1 node postgresql 17.6-1 Running since 2026-11-22/);
   }
   assert.match(await page.getHtml('/?q=pve1+CVE-2026-1111'), /note good"><b>The fix for CVE-2026-1111 is running on 1 machine\./);
