@@ -117,6 +117,15 @@ export const nfsClientsQuery: Query<readonly string[]> = textQuery(
  * client can set that of the modification. A file that has gone is left out, for which `find` exits with 1.
  */
 export function idleFilesQuery(paths: readonly string[], minutes: number): Query<readonly string[]> {
-  const command = readOnlyCommand(commandTimeoutsMs.file, 'find', '-L', ...paths.map((path) => assertNotCliOption(path)), '-maxdepth', '0', '-cmin', `+${minutes}`);
+  const command = readOnlyCommand(
+    commandTimeoutsMs.file,
+    'find',
+    '-L',
+    ...paths.map((path) => assertNotCliOption(path)),
+    '-maxdepth',
+    '0',
+    '-cmin',
+    `+${minutes}`,
+  );
   return rawQuery(command, ({ stdout }) => stdout.split('\n').filter((line) => paths.includes(line)));
 }

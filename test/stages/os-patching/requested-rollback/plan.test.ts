@@ -99,7 +99,13 @@ test('holds nothing back if no update is known', async () => {
 
 test('gives a save in a backup its time, and warns of that outage', async () => {
   const { steps, plannedWork } = await planTurn(
-    { kind: 'qemu', disk: 'zfs', vmConfigYaml: "scsi1: 'thin:vm-120-disk-1,size=1G'", guestYaml: 'disk: 400GiB, thick-data: 200GiB', settingsYaml: 'backup: usb' },
+    {
+      kind: 'qemu',
+      disk: 'zfs',
+      vmConfigYaml: "scsi1: 'thin:vm-120-disk-1,size=1G'",
+      guestYaml: 'disk: 400GiB, thick-data: 200GiB',
+      settingsYaml: 'backup: usb',
+    },
     { guest: { kind: 'qemu', vmid: 120 } },
   );
   // 200 GiB take 1,024 s at 200 MiB per second.
