@@ -6,7 +6,9 @@ import { findRunOfSnapshot, getRunSnapshotName } from '../clients/guest-snapshot
 
 /** Names the snapshot before the guest's update. A volume can have each name only once, so guests that share one add their VMIDs. */
 export function getTurnSnapshotName(step: MachineStep, context: RunContext): string {
-  const taking = context.state().steps.get(getSiblingStepId(step, 'snapshot'))?.step;
+  const [{ steps, droppedSteps }, id] = [context.state(), getSiblingStepId(step, 'snapshot')];
+  // A failed snapshot's step has been dropped by the time that its remains are removed.
+  const taking = (steps.get(id) ?? droppedSteps.find((dropped) => dropped.step.id === id))?.step;
   const { volumeSharers = [], guest } = taking !== undefined && isMachineStep(taking) ? taking : step;
   const isShared = volumeSharers.some(({ isAttachedToBoth }) => isAttachedToBoth === true);
   return getRunSnapshotName(context.state().run, isShared ? guest?.vmid : undefined);
