@@ -215,10 +215,12 @@
 
 # How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so
 # that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot
-# loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-or-block`:
-# like `try`, but the run does not start if a node lacks that support. A pinned kernel stays pinned.
-# (one of boot, try, try-or-block)
-#new_kernel: boot
+# loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-new-series`:
+# like `try` for the first kernel of a new series, if the boot loader supports it, and otherwise like `boot`.
+# `try-or-block`: like `try`, but the run does not start if a node lacks that support. A pinned kernel stays
+# pinned.
+# (one of boot, try-new-series, try, try-or-block)
+#new_kernel: try-new-series
 
 # How many days the timer stays on the old kernel series when Proxmox makes a new one the default, counted from
 # when proxroll first sees it. The old series still gets its updates. A run that you start changes the series at

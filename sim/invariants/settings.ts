@@ -269,6 +269,11 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
   // After a failed trial, the operator may have switched to a normal boot.
   if (config.new_kernel === 'boot' || journal.some(({ event }) => event.type === 'run.paused' && event.code === 'trial.failed'))
     return undefined;
+  const getSeries = (kernel: string) => kernel.split('.', 2).join('.');
+  const vouchesFor = (ranBefore: string, kernel: string) =>
+    config.new_kernel === 'try-new-series'
+      ? getSeries(kernel).localeCompare(getSeries(ranBefore), 'en', { numeric: true }) <= 0
+      : kernel === ranBefore;
   const ran = new Map(world.nodes.map((node) => [node.name, new Set([node.spec.kernel ?? defaultKernelByPveMajor[node.spec.pve ?? 9]])]));
   for (const { event, index } of facts) {
     if (
@@ -276,7 +281,7 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
       !wasShutDownByOperator(facts, event.node, index) &&
       supportsBootOnce(world.node(event.node))
     ) {
-      const proven = ran.get(event.node)?.has(event.fallback) === true;
+      const proven = [...(ran.get(event.node) ?? [])].some((kernel) => vouchesFor(kernel, event.fallback));
       if (!proven) return `${event.node} was rebooted with the untested kernel ${event.fallback} as its default`;
     }
     if (event.type !== 'node.up') continue;

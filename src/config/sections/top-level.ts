@@ -146,9 +146,9 @@ export const keysSchema = z.strictObject({
     'Move guests back to their node when it is healthy again. HA guests go back according to their HA rules; if failback is switched off, proxroll moves them back.',
   ),
   new_kernel: enumKey(
-    ['boot', 'try', 'try-or-block'],
-    'boot',
-    'How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-or-block`: like `try`, but the run does not start if a node lacks that support. A pinned kernel stays pinned.',
+    ['boot', 'try-new-series', 'try', 'try-or-block'],
+    'try-new-series',
+    'How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-new-series`: like `try` for the first kernel of a new series, if the boot loader supports it, and otherwise like `boot`. `try-or-block`: like `try`, but the run does not start if a node lacks that support. A pinned kernel stays pinned.',
   ),
   new_kernel_series_days: integerKey(
     60,

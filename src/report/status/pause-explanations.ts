@@ -97,7 +97,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'trial.failed': {
     means:
-      '`new_kernel: try` is set, but the boot loader could not be configured to boot the new kernel once, or to make it the default afterwards. The node is still running.',
+      'A new kernel was to be tried (`new_kernel`), but the boot loader could not be configured to boot it once, or to make it the default afterwards. The node is still running.',
     fix: 'Follow the advice in the pause message, or set `new_kernel: boot`.',
   },
   'rollback.failed': {
@@ -122,12 +122,12 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'reboot.deadline': {
     means: 'The node has not come back from its reboot. Do not reboot any other node.',
     fix: rich`Check the console of the node. If the new kernel hangs, choose the old kernel in the boot menu ("Advanced options"), and run ${cmd`proxroll rollback NODE`}. If the node was only slow or had another fault, resume the run when it is up; it will not be rebooted again. For a slow node, raise \`deadlines.reboot\`.`,
-    more: 'With `new_kernel: try`, a power cycle brings the old kernel back. The timer continues its own run if the node was only slow. Otherwise no other node boots the new kernel until you decide: `proxroll rollback NODE` keeps it off all nodes, and the `--accept` in the message lets them boot it.',
+    more: 'If the kernel was being tried (`new_kernel`), a power cycle brings the old kernel back. The timer continues its own run if the node was only slow. Otherwise no other node boots the new kernel until you decide: `proxroll rollback NODE` keeps it off all nodes, and the `--accept` in the message lets them boot it.',
   },
   'reboot.old-kernel': {
     means: 'The node booted a different kernel than expected.',
     fix: rich`Check whether a kernel is pinned or an EFI partition was not updated: ${cmd`proxmox-boot-tool kernel list`}, ${cmd`proxmox-boot-tool status`}. Then either fix the cause and reboot the node, or keep the running kernel by pinning it: ${cmd`proxmox-boot-tool kernel pin VERSION && proxmox-boot-tool refresh`}.`,
-    more: 'With `new_kernel: try`, the new kernel may have failed to boot (see `journalctl -b -1`), and the old one is still the default. To keep the old kernel, and the new one off all nodes, run `proxroll rollback NODE`. To use the new one, select it in the boot menu of the node and resume.',
+    more: 'If the kernel was being tried (`new_kernel`), it may have failed to boot (see `journalctl -b -1`), and the old one is still the default. To keep the old kernel, and the new one off all nodes, run `proxroll rollback NODE`. To use the new one, select it in the boot menu of the node and resume.',
   },
   'node.drained': {
     means:

@@ -17,7 +17,7 @@ import {
 } from '../../../model/plan/step.ts';
 import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guest-policies/evacuation-method.ts';
 import { chooseRebootMethod } from './reboot/reboot-method.ts';
-import { predictKernelTrialBoot } from './reboot/kernel-trial.ts';
+import { decideKernelBootMode, predictKernelTrialBoot } from './reboot/kernel-trial.ts';
 import { describeDrainReason } from './drain-reasons.ts';
 import {
   getHostFacts,
@@ -189,8 +189,8 @@ export function planStepsAfterManualMaintenance(name: string, earlier: readonly 
 }
 
 function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_kernel: setting }: RunConfig): KernelTrialBoot | undefined {
-  const forecast = setting === 'boot' ? undefined : predictKernelTrialBoot(facts, pendingPackages);
-  return forecast?.kind === 'trial' ? forecast.trial : undefined;
+  const forecast = predictKernelTrialBoot(facts, pendingPackages);
+  return forecast?.kind === 'trial' && decideKernelBootMode(setting, forecast) !== 'boot' ? forecast.trial : undefined;
 }
 
 /**

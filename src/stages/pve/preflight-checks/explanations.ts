@@ -186,11 +186,11 @@ export const pveCheckExplanations: Readonly<
   'new-kernel': {
     means: 'The node will boot a new kernel, and the finding says what happens if that boot fails. Most nodes have no automatic fallback.',
     fix: 'Keep console access ready (IPMI or a monitor). The old kernel is in the boot menu; GRUB lists it under "Advanced options".',
-    more: 'With `new_kernel: try`, a power cycle boots the old kernel again. This works with systemd-boot managed by proxmox-boot-tool, and with GRUB if `/boot` is ext4 or FAT on a plain partition. It does not work with GRUB on LVM, RAID, ZFS or btrfs. `proxmox-boot-tool kernel pin VERSION --next-boot` is not a fallback, because that pin is removed only after a successful boot. GRUB on the EFI partitions of proxmox-boot-tool has no fallback either.',
+    more: 'While a kernel is being tried (`new_kernel`), a power cycle boots the old one again. This works with systemd-boot managed by proxmox-boot-tool, and with GRUB if `/boot` is ext4 or FAT on a plain partition. It does not work with GRUB on LVM, RAID, ZFS or btrfs. `proxmox-boot-tool kernel pin VERSION --next-boot` is not a fallback, because that pin is removed only after a successful boot. GRUB on the EFI partitions of proxmox-boot-tool has no fallback either.',
   },
   'kernel-series': {
     means:
-      'Proxmox has made a new kernel series the default. Such a change can rename network interfaces and break drivers, DKMS modules and passthrough. The timer stays on the old series for `new_kernel_series_days`, and still installs its updates.',
+      'Proxmox has made a new kernel series the default. Such a change can rename network interfaces and break drivers, DKMS modules and passthrough. The timer stays on the old series for `new_kernel_series_days`, and still installs its updates. Where the boot loader allows, the new series is then booted once only, so a power cycle brings the old one back.',
     fix: rich`Read the known issues of the new series, keep console access ready, and start ${cmd`proxroll run`} yourself. To wait longer, raise \`new_kernel_series_days\`.`,
     more: 'An approved plan runs as it was shown: the plan of `proxroll plan` changes the series, while those of `proxroll approve` and of the advance notice wait. A resumed run keeps the decision of its plan. Backup servers wait too. A machine on which you have installed that series or a later one does not wait.',
   },

@@ -18,7 +18,7 @@ export interface PinReplacement {
 
 /**
  * Returns the kernel for which proxroll's pin is lifted. That is the newest one if it is later than the bad one, and otherwise an update
- * of the pinned series. The latter is not taken if new kernels are to be tried first, because a pinned kernel gets no trial boot.
+ * of the pinned series. The latter is not taken if every new kernel is to be tried first, because a pinned kernel gets no trial boot.
  *
  * @param set The packages that are still to be installed.
  */
@@ -35,7 +35,7 @@ export function findKernelReplacingPin(
   const isLater = (kernel: string, other: string) => compareVersions(kernel, other) > 0 && !isKernelRejected(rejections, node, kernel);
   const [newest] = kernels;
   if (newest !== undefined && isLater(newest, badKernel)) return { kernel: newest, needsPin: false };
-  if (config.new_kernel !== 'boot') return undefined;
+  if (config.new_kernel === 'try' || config.new_kernel === 'try-or-block') return undefined;
   const isInPinnedSeries = (kernel: string) => getKernelRejectionTarget(kernel).package === getKernelRejectionTarget(pinned).package;
   const floor = isInPinnedSeries(badKernel) && compareVersions(badKernel, pinned) > 0 ? badKernel : pinned;
   const update = kernels.find((kernel) => isInPinnedSeries(kernel) && isLater(kernel, floor));

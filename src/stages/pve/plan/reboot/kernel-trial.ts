@@ -1,6 +1,8 @@
 /** Predicts whether a node will boot a new kernel and whether its boot loader can select that kernel for a single boot. */
 import type { KernelTrialBoot, HostFacts } from '../../../../model/cluster/node.ts';
 import type { PackageSet } from '../../../../model/packages/package-set.ts';
+import { getKernelSeries } from '../../../../model/kernels/kernel-waits.ts';
+import type { RunConfig } from '../../../../config/run-config.ts';
 import { findNewKernel } from './reboot-reasons.ts';
 
 export type KernelTrialBootPrediction =
@@ -31,4 +33,12 @@ export function predictKernelTrialBoot(facts: HostFacts, set: PackageSet): Kerne
   }
   if (!installed.includes(running)) return noTrial(`the running kernel ${running} is no longer installed`);
   return { kind: 'trial', trial: { by: bootOnce.value.by, kernel: next, before: running } };
+}
+
+export type KernelBootMode = Exclude<RunConfig['new_kernel'], 'try-new-series'>;
+
+/** Decides what `new_kernel` means for one kernel. A new series is the change that can rename a network interface or lose a driver. */
+export function decideKernelBootMode(setting: RunConfig['new_kernel'], forecast: KernelTrialBootPrediction): KernelBootMode {
+  if (setting !== 'try-new-series') return setting;
+  return forecast.kind === 'trial' && getKernelSeries(forecast.trial.kernel) !== getKernelSeries(forecast.trial.before) ? 'try' : 'boot';
 }

@@ -4,7 +4,12 @@ import { assessBootReadiness, type BootFinding } from '../../../../gates/boot-sa
 import { listAllRebootReasons, predictRebootReasons, findNewKernel } from '../../plan/reboot/reboot-reasons.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
-import { predictKernelTrialBoot, type KernelTrialBootPrediction } from '../../plan/reboot/kernel-trial.ts';
+import {
+  decideKernelBootMode,
+  predictKernelTrialBoot,
+  type KernelBootMode,
+  type KernelTrialBootPrediction,
+} from '../../plan/reboot/kernel-trial.ts';
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
@@ -63,16 +68,13 @@ export const checkRebootDue: PreflightCheck = ({ hosts }) =>
 export const checkNewKernelFallback: PreflightCheck = ({ hosts, config }) =>
   hosts.flatMap(({ node, facts }) => {
     const forecast = predictKernelTrialBoot(facts, facts.pending.known ? facts.pending.value : emptyPackageSet);
-    return forecast === undefined || isNodeNeverRebooted(config, node) ? [] : [describeKernelOutlook(node, forecast, config.new_kernel)];
+    if (forecast === undefined || isNodeNeverRebooted(config, node)) return [];
+    return [describeKernelOutlook(node, forecast, decideKernelBootMode(config.new_kernel, forecast))];
   });
 
 const loaderNames = { 'systemd-boot': 'systemd-boot', grub: 'GRUB' } as const;
 
-function describeKernelOutlook(
-  node: string,
-  forecast: KernelTrialBootPrediction,
-  setting: 'boot' | 'try' | 'try-or-block',
-): FindingWithoutCheckName {
+function describeKernelOutlook(node: string, forecast: KernelTrialBootPrediction, setting: KernelBootMode): FindingWithoutCheckName {
   if (forecast.kind === 'trial') {
     const { by, kernel, before } = forecast.trial;
     const evidence = `${loaderNames[by]} can boot a new kernel just once and then fall back to the old one`;

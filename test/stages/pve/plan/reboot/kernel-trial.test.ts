@@ -46,7 +46,12 @@ const kinds = (keys: object, facts: Partial<HostFacts> = due, reasons: readonly 
 test('sets up a trial right before the reboot, and ends it once the node is healthy', () =>
   assert.deepEqual(kinds({ new_kernel: 'try' }), ['try-kernel', 'reboot', 'rejoin', 'keep-kernel', 'return']));
 
-test('plans no trial unless it is configured', () => assert.deepEqual(kinds({}), ['reboot', 'rejoin', 'return']));
+test('tries only the first kernel of a new series by default', () => {
+  assert.deepEqual(kinds({}), ['try-kernel', 'reboot', 'rejoin', 'keep-kernel', 'return']);
+  assert.deepEqual(kinds({}, { bootOnce: once, kernel: kernel('6.17.2-1-pve', '6.17.4-1-pve') }), ['reboot', 'rejoin', 'return']);
+});
+
+test('plans no trial with new_kernel: boot', () => assert.deepEqual(kinds({ new_kernel: 'boot' }), ['reboot', 'rejoin', 'return']));
 
 test('plans no trial for a node that does not reboot or boots the same kernel', () => {
   assert.deepEqual(kinds({ new_kernel: 'try' }, due, []), ['rejoin', 'return']);
