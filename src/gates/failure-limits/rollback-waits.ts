@@ -5,7 +5,7 @@ import type { Rejection } from '../../model/rejected-versions/rejection.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { formatList } from '../../model/text/format.ts';
 import { findVersionsAtFailureLimit } from './failure-limit.ts';
-import { findSuspicions, getWaitEndMs, listSuspicions } from './suspect-versions.ts';
+import { findSuspicions, getWaitEndMs, holdsRestart, listSuspicions } from './suspect-versions.ts';
 
 export interface RollbackWait {
   readonly row: InventoryRow;
@@ -39,12 +39,12 @@ export function listRollbackWaits(title: string, added: readonly Rejection[], si
     const updateEndsMs = offered.map((update) =>
       getWaitEndMs(update.class === 'security' || marksNoFixes, findSuspicions(update, row.title, suspicions)),
     );
-    const restartEndsMs = (findMachineRecord(records, row.title)?.versionsAwaitingRestart ?? []).map((version) =>
-      getWaitEndMs(true, findSuspicions(version, row.title, suspicions)),
+    const isRestartHeld = (findMachineRecord(records, row.title)?.versionsAwaitingRestart ?? []).some((version) =>
+      holdsRestart(findSuspicions(version, row.title, suspicions)),
     );
     const waits: readonly RollbackWait[] = [
       { row, work: 'update', untilMs: isAtLimit ? Infinity : Math.max(...updateEndsMs), sparesAutomaticRollback: !isAtLimit },
-      { row, work: 'restart', untilMs: Math.max(...restartEndsMs), sparesAutomaticRollback: true },
+      { row, work: 'restart', untilMs: isRestartHeld ? Infinity : 0, sparesAutomaticRollback: true },
     ];
     return waits.filter(({ untilMs }) => untilMs > nowMs);
   });
@@ -58,7 +58,11 @@ export function describeRollbackWaits(
   for (const { row, work, untilMs, sparesAutomaticRollback, hasAutomaticRollback } of waits) {
     if (sparesAutomaticRollback && hasAutomaticRollback === true) continue;
     const condition = sparesAutomaticRollback && hasAutomaticRollback === undefined ? ', unless it gets an automatic rollback there' : '';
-    const text = `the ${work === 'update' ? 'same update' : 'restart for the same update'} will wait ${describeWaitEnd(untilMs)}${condition}`;
+    const wait =
+      work === 'update'
+        ? `the same update will wait ${describeWaitEnd(untilMs)}`
+        : 'the restart for the same update will wait until you restart it or a newer version comes';
+    const text = `${wait}${condition}`;
     groups.set(text, [...(groups.get(text) ?? []), row.title]);
   }
   return [...groups].map(([text, titles]) => `on ${formatList(titles)}, ${text}`);

@@ -115,37 +115,32 @@ export function listHeldSuspects(
 
 /**
  * Lists the suspects that an earlier run has installed, and that a restart would put to use. Most restarts are for a security fix. The wait
- * for a version that has broken a machine does not run out, because time does not make that restart any safer.
+ * does not run out, because time does not make that restart any safer.
  */
-export function listSuspectsAwaitingRestart(
-  record: MachineRecord | undefined,
-  all: readonly Suspicion[],
-  nowMs: number,
-): readonly SuspectUpdate[] {
+export function listSuspectsAwaitingRestart(record: MachineRecord | undefined, all: readonly Suspicion[]): readonly SuspectUpdate[] {
   const { title = '', versionsAwaitingRestart = [] } = record ?? {};
   return versionsAwaitingRestart.flatMap(({ name, to }) => {
     const suspicions = findSuspicions({ name, to }, title, all);
-    const hasBroken = suspicions.some((one) => one.isRequested !== true && getWaitMs(true, one) > 0);
-    return hasBroken ? { name, to, ...toSuspectEvidence(suspicions) } : (findHeldSuspect({ name, to }, true, suspicions, nowMs) ?? []);
+    return holdsRestart(suspicions) ? { name, to, ...toSuspectEvidence(suspicions) } : [];
   });
+}
+
+export function holdsRestart(suspicions: readonly Suspicion[]): boolean {
+  return suspicions.some((suspicion) => getWaitMs(true, suspicion) > 0);
 }
 
 export function describeSuspectRestart(machine: string, suspects: readonly SuspectUpdate[]): Finding | undefined {
   if (suspects.length === 0) return undefined;
   const others = formatShortList([...new Set(suspects.flatMap(listSuspectedMachines))]);
   const broken = [...new Set(suspects.flatMap(({ brokenMachines }) => brokenMachines))];
-  const untilMs = Math.max(...suspects.map(({ waitsUntilMs = Infinity }) => waitsUntilMs));
-  const first =
-    broken.length > 0
-      ? `find out what broke ${formatShortList(broken)}; then`
-      : `its restart waits ${describeWaitEnd(untilMs)}; to end that now,`;
+  const first = broken.length > 0 ? `find out what broke ${formatShortList(broken)}; then ` : '';
   return {
     check: restartRiskCheck,
     severity: 'blocker',
     subject: machine,
     headline: `${machine} has the same update as ${others}, and no automatic rollback`,
     evidence: describeSuspectUpdates(suspects).join(', and '),
-    advice: `${first} restart ${machine} yourself, or take its update back`,
+    advice: `${first}restart ${machine} yourself, or take its update back`,
     key: { kind: 'suspect-update', names: [] },
   };
 }

@@ -84,15 +84,12 @@ test('calls no machine broken only because a person has rolled it back', () => {
   });
 });
 
-test('says that a restart waits for a requested rollback, and until when', () => {
-  const suspect = { name: 'app', to: '4', brokenMachines: [], rolledBackMachines: ['nas'], waitsUntilMs: Date.UTC(2026, 3, 1, 12) };
+test('says that a restart waits for a requested rollback', () => {
+  const suspect = { name: 'app', to: '4', brokenMachines: [], rolledBackMachines: ['nas'] };
   const { evidence, advice } = describeSuspectRestart('pbs', [suspect]) ?? assert.fail();
   assert.deepEqual(
     [evidence, advice],
-    [
-      'an update with app 4 was rolled back on nas at your request',
-      'its restart waits until about 2026-04-01; to end that now, restart pbs yourself, or take its update back',
-    ],
+    ['an update with app 4 was rolled back on nas at your request', 'restart pbs yourself, or take its update back'],
   );
 });
 

@@ -63,7 +63,7 @@ export function withRestartRisks(
   if (inspection.kind === 'skipped') return machine;
   const { reboot, unlock } = machine.settings;
   const facts = config.upgrade === 'none' ? { ...inspection, pending: emptyPackageSet } : inspection;
-  const restartRisks = assessMachineRestart(machine, facts, cluster, config, listSuspects(machine.title, history, cluster.takenAtMs));
+  const restartRisks = assessMachineRestart(machine, facts, cluster, config, listSuspects(machine.title, history));
   return {
     ...machine,
     ...omitUndefined({ restartRisks: reboot === 'never' ? undefined : restartRisks }),
@@ -71,8 +71,8 @@ export function withRestartRisks(
   };
 }
 
-function listSuspects(machine: string, { records, suspicions }: SuspectHistory, nowMs: number): readonly SuspectUpdate[] {
-  return listSuspectsAwaitingRestart(findMachineRecord(records, machine), suspicions, nowMs);
+function listSuspects(machine: string, { records, suspicions }: SuspectHistory): readonly SuspectUpdate[] {
+  return listSuspectsAwaitingRestart(findMachineRecord(records, machine), suspicions);
 }
 
 /** @throws UnreadableStateError, ShellError */
@@ -81,7 +81,7 @@ export async function readRestartRisks(step: MachineStep, context: RunContext, h
   const riskFacts = await readRestartRiskFacts(getHostShell(context, step.node), step.guest?.kind);
   const findGuest = ({ guests }: ClusterState) => valueOrDefault(guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   const cluster = hasIsoImage(findGuest(context.getClusterState())) ? await context.refreshClusterState() : context.getClusterState();
-  const suspects = listSuspects(step.node, history, cluster.takenAtMs);
+  const suspects = listSuspects(step.node, history);
   return (
     assessMachineRestart({ title: step.node, guest: findGuest(cluster) }, { riskFacts }, cluster, context.runtime.config, suspects) ?? []
   );
