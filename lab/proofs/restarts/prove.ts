@@ -23,13 +23,18 @@ import { listGuestPackages } from '../patching/packages.ts';
 import { buildMachineLayers, createGuestSystem, mirrorGuestPowerState, routeGuestExecCommands } from '../patching/systems.ts';
 
 const image = `${registryAddress}/app`;
+const idle = scripts.neverReady;
 
-/** The unit `wrapped` runs its container with `--rm`, and comes back by itself. */
+/** The unit `wrapped` runs its container with `--rm`, and comes back by itself. `app` needs `db` to be ready, and `client` needs `game`. */
 const startByHand = `cd /etc/systemd/system
 printf '[Service]\\nExecStart=/usr/bin/sleep infinity\\n' >bot.service
 printf '[Unit]\\nAfter=docker.service\\n[Service]\\nExecStart=/usr/bin/docker run --rm --name wrapped ${image}\\n[Install]\\nWantedBy=multi-user.target\\n' >wrapped.service
-docker run --detach --name game ${image} && docker create --name unused ${image} &&
-systemctl daemon-reload && systemctl start bot && systemctl enable --now wrapped`;
+printf '[Service]\\nType=oneshot\\nRemainAfterExit=yes\\nExecStart=/usr/bin/true\\nExecStop=/usr/bin/true\\n' >tunnel.service
+docker run --detach --name db --health-cmd 'test -e /ready' --health-interval 2s --health-retries 30 ${image} sh -c 'rm -f /ready; sleep 20; httpd -p 5432; touch /ready; ${idle}'
+sleep 25; docker run --detach --name app --network container:db ${image} sh -c 'nc 127.0.0.1 5432 </dev/null || exit 1; ${idle}'
+docker run --detach --name game ${image} && docker run --detach --name client --restart unless-stopped --network container:game ${image} sh -c '${idle}' &&
+docker create --name unused ${image} &&
+systemctl daemon-reload && systemctl start bot tunnel && systemctl enable --now wrapped`;
 
 /** A program counts after a minute. The idle shell must not count at all. */
 const startEphemeral = `docker run --detach --rm --name scratch ${image} && systemd-run --unit=sync sleep infinity
@@ -60,16 +65,16 @@ export async function proveRestarts(labRun: LabRun, { deb }: LabRequest): Promis
   const describeRun = async (): Promise<string> => {
     const { phase } = await runServiceToEnd(cluster);
     const containers = [...(await guest.listContainers())].map(([name, { state }]) => `${name} ${state}`).sort();
-    const unit = await guest.run('systemctl is-active bot || true');
+    const unit = await guest.run('systemctl is-active bot tunnel | xargs');
     const result = await captureAsOperator(cluster, 'systemctl show --property=Result --value proxroll.service');
-    return `${phase}, ${result.stdout.trim()}, ${guest.system.boots} boots, ${containers.join(', ')}, bot ${unit}`;
+    return `${phase}, ${result.stdout.trim()}, ${guest.system.boots} boots, ${containers.join(', ')}, units ${unit}`;
   };
-  const working = 'game running, unused created, wrapped running, bot active';
+  const working = 'app running, client running, db running, game running, unused created, wrapped running, units active active';
 
   await cluster.repository.add(listGuestPackages('v2'));
-  const verdicts = [expect("both are back after the guest's own restart", await describeRun(), `finished, success, 2 boots, ${working}`)];
+  const verdicts = [expect("all are back after the guest's own restart", await describeRun(), `finished, success, 2 boots, ${working}`)];
   await publishUpgrade(cluster);
-  verdicts.push(expect("both are back after its node's reboot", await describeRun(), `finished, success, 3 boots, ${working}`));
+  verdicts.push(expect("all are back after its node's reboot", await describeRun(), `finished, success, 3 boots, ${working}`));
   await runAsOperator(cluster, 'journalctl -u proxroll -u proxroll-resume --no-pager --output=cat');
 
   // A container belongs to a unit's client only if it has started within two minutes of that client.

@@ -35,6 +35,7 @@ export function containerFactsQuery(engine: ContainerEngine, names: readonly str
           ...omitUndefined({
             engine: engine === 'podman' ? engine : undefined,
             startedAtMs: startedAtMs > 0 ? startedAtMs : undefined,
+            isWarmingUp: (status === 'running' && /"Health(check)?":\{"Status":"starting"/.test(line)) || undefined,
             hasExitedCleanly: (status !== 'running' && line.includes('"ExitCode":0,"Error"')) || undefined,
           }),
         };

@@ -8,7 +8,7 @@ import { bootIdAndPid1StartTimeQuery, dataFileSystemMountsQuery } from '../../cl
 import { startWorkloadCommand } from '../../clients/linux/start-workload.ts';
 import { hasBootedQuery } from '../../clients/linux/systemd/systemd.ts';
 import { shellProbe, type GuestHealthBaseline } from '../../model/health/health.ts';
-import { listDueStarts, listStartedByHand } from '../../model/health/started-by-hand.ts';
+import { listDueStarts, listRepeatedStarts, listStartedByHand } from '../../model/health/started-by-hand.ts';
 import { formatWorkload, listKnownWorkloads, parseWorkload, type Workload } from '../../model/health/workload.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
@@ -22,8 +22,8 @@ import { readWorkloads, workloadQueries } from './read-workloads.ts';
 
 declare module '../context/per-run-state.ts' {
   interface PerRunState {
-    /** Each workload is started once in each boot of its machine. */
-    attemptedStarts?: Set<string>;
+    /** What has been started in each boot of each machine. */
+    workloadStarts?: Map<string, { readonly attempted: Set<string>; readonly last: readonly Workload[]; readonly atMs: number }>;
   }
 }
 
@@ -38,20 +38,35 @@ export interface RestartedMachine {
   readonly start: string;
 }
 
+export interface StartCandidates {
+  /** What was started by hand, and may be started now. */
+  readonly due: readonly Workload[];
+  /** What ran before the restart, and may be started if it needs one of those. */
+  readonly before: readonly Workload[];
+  readonly current: readonly Workload[];
+}
+
 /**
- * @returns True if it has started anything, which makes earlier readings stale.
+ * @returns True if it has started anything, which makes earlier readings stale, or is about to.
  * @throws ShellError
  */
-export async function startWorkloads(machine: RestartedMachine, due: readonly Workload[], context: RunContext): Promise<boolean> {
+export async function startWorkloads(
+  machine: RestartedMachine,
+  { due, before, current }: StartCandidates,
+  context: RunContext,
+): Promise<boolean> {
   const { title: subject, hostShell, start } = machine;
-  const attempted = (context.perRun.attemptedStarts ??= new Set());
-  const getKey = (workload: Workload): string => `${subject} ${start} ${formatWorkload(workload)}`;
-  const open = due.filter((workload) => !attempted.has(getKey(workload)));
-  if (open.length === 0) return false;
+  const { clock } = context.runtime.ports;
+  const starts = (context.perRun.workloadStarts ??= new Map());
+  const key = `${subject} ${start}`;
+  const { attempted = new Set<string>(), last = [], atMs = 0 } = starts.get(key) ?? {};
+  const first = due.filter((workload) => !attempted.has(formatWorkload(workload)));
+  const open = first.length > 0 ? first : listRepeatedStarts(before, current, { started: last, elapsedMs: clock.elapsed() - atMs });
+  if (open === 'wait' || open.length === 0) return open === 'wait';
   await context.record({ type: 'workloads.starting', subject, workloads: open.map(({ kind, name }) => ({ kind, name })) });
   for (const workload of open) {
     const result = await hostShell.shell.run(hostShell.host, startWorkloadCommand(workload));
-    attempted.add(getKey(workload));
+    starts.set(key, { attempted: attempted.add(formatWorkload(workload)), last: open, atMs: clock.elapsed() });
     if (result.exitCode === 0) continue;
     const headline = `${formatWorkload(workload)} could not be started again (${summarizeCommandOutput(result)})`;
     await context.record({ type: 'warned', subject, headline, advice: 'fix that, and start it by hand' });
@@ -98,10 +113,16 @@ async function advanceGuest(guest: GuestHealthBaseline, waitedMs: number, contex
   const start = unwrapQueryResultOrThrow(facts.start);
   if (start === earlierStart) return true;
   if (!valueOrDefault(facts.booted, true) && waitedMs < maxBootWaitMs) return false;
-  const startedByHand = listStartedByHand(workloads.map(parseWorkload));
-  const reading = await readWorkloads(hostShell, facts, startedByHand);
-  const due = listDueStarts(startedByHand, listKnownWorkloads(reading));
+  const before = workloads.map(parseWorkload);
+  const startedByHand = listStartedByHand(before);
+  const reading = await readWorkloads(
+    hostShell,
+    facts,
+    before.filter((one) => one.kind === 'container' || startedByHand.includes(one)),
+  );
+  const current = listKnownWorkloads(reading);
+  const due = listDueStarts(startedByHand, current);
   if (due.length > 0 && [...mounts, ...nofailShares].some((path) => !unwrapQueryResultOrThrow(facts.mounts).includes(path))) return false;
-  if (await startWorkloads({ title, hostShell, start }, due, context)) return false;
+  if (await startWorkloads({ title, hostShell, start }, { due, before, current }, context)) return false;
   return startedByHand.every(({ kind }) => reading[kind].known);
 }

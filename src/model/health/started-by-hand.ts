@@ -28,7 +28,9 @@ export function listStartedByHand(all: readonly Workload[]): readonly Workload[]
   const isManaged = ({ kind }: Workload): boolean => all.some((other) => isRunning(other) && managerPatterns[kind].test(other.name));
   return all.filter((one) => {
     const isManual = one.startMode === 'manual' || (one.startMode === 'on-demand' && (one.engine === 'podman' || isOpenrcService(one)));
-    return isManual && isRunning(one) && one.trigger === undefined && !isStartedByOrchestrator(one.name) && !isManaged(one);
+    // A script of the first boot also stays active and disables itself, but has nothing to stop.
+    const isUp = isRunning(one) || (one.state === 'completed' && one.hasStopCommand === true);
+    return isManual && isUp && one.trigger === undefined && !isStartedByOrchestrator(one.name) && !isManaged(one);
   });
 }
 
@@ -40,6 +42,39 @@ export function listDueStarts(startedByHand: readonly Workload[], current: reado
       return now?.state === 'stopped' && !hasFinishedAgain(before, now);
     })
     .sort((a, b) => (a.startedAtMs ?? 0) - (b.startedAtMs ?? 0));
+}
+
+export interface StartRound {
+  readonly started: readonly Workload[];
+  readonly elapsedMs: number;
+}
+
+const minRoundMs = 15_000;
+const maxRoundMs = 2 * 60_000;
+
+/**
+ * A container may need another that was down when it started, even if it starts at boot. So whatever is still down gets another start, as
+ * long as the last round has brought something up.
+ *
+ * @param before - What ran before the restart.
+ */
+export function listRepeatedStarts(
+  before: readonly Workload[],
+  current: readonly Workload[],
+  { started, elapsedMs }: StartRound,
+): readonly Workload[] | 'wait' {
+  const up = started.flatMap((one) => findWorkload(current, one) ?? []).filter((now) => isRunning(now) || now.state === 'completed');
+  const containers = before.filter((one) => one.kind === 'container' && isRunning(one) && one.trigger === undefined);
+  const byHand = listStartedByHand(before);
+  const down =
+    up.length === 0
+      ? []
+      : listDueStarts(
+          containers.filter((one) => one.startMode === 'boot' || byHand.includes(one)),
+          current,
+        );
+  const waitMs = up.some(({ isWarmingUp }) => isWarmingUp === true) ? maxRoundMs : minRoundMs;
+  return down.length > 0 && elapsedMs < waitMs ? 'wait' : down;
 }
 
 export function hasStayedDown(before: Workload, now: Workload | undefined): boolean {

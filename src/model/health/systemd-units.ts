@@ -14,6 +14,7 @@ export interface UnitFacts {
   readonly isLocal: boolean;
   readonly type: string;
   readonly hasExitedCleanly: boolean;
+  readonly hasStopCommand?: boolean;
   readonly restarts: number;
   readonly startedAtMs: number | undefined;
   readonly triggeredBy: readonly string[];
@@ -53,6 +54,7 @@ export function listServiceWorkloads({ units, activeTriggers, uid }: ManagerUnit
           trigger,
           isStatic: unit.unitFileState === 'static' || undefined,
           hasExitedCleanly: unit.hasExitedCleanly || undefined,
+          hasStopCommand: (getState(unit) === 'completed' && unit.hasStopCommand) || undefined,
           startedAtMs: unit.startedAtMs,
         }),
       };

@@ -23,6 +23,10 @@ const workloadSchema = z.object({
    * - `unhealthy`: it runs, but fails its own health check.
    */
   state: z.enum(['running', 'completed', 'starting', 'restarting', 'unhealthy', 'stopped', 'failed']),
+  /** True if it runs, and its own health check has not passed yet. */
+  isWarmingUp: z.literal(true).optional(),
+  /** True if a `completed` service keeps something up until it is stopped, such as a tunnel. */
+  hasStopCommand: z.literal(true).optional(),
   /** True if its program last ended with exit code 0. */
   hasExitedCleanly: z.literal(true).optional(),
   /** The automatic restarts since it was last started in another way. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startWorkloadCommand } from '../../../src/clients/linux/start-workload.ts';
-import { hasStayedDown, listDueStarts, listStartedByHand } from '../../../src/model/health/started-by-hand.ts';
+import { hasStayedDown, listDueStarts, listRepeatedStarts, listStartedByHand } from '../../../src/model/health/started-by-hand.ts';
 import type { Workload } from '../../../src/model/health/workload.ts';
 
 const game: Workload = {
@@ -21,6 +21,12 @@ const cases: readonly (readonly [title: string, all: readonly Workload[], comman
   ['a unit that is not enabled', [service('bot.service')], 'env TZ=UTC0 systemctl start --no-block bot.service'],
   ['a service outside the runlevels', [service('bot', { startMode: 'on-demand' })], 'rc-service bot start'],
   ['a program without autostart', [service('bot under supervisord')], 'supervisorctl start bot'],
+  [
+    'a tunnel that is not enabled',
+    [service('wg-quick@wg0.service', { state: 'completed', hasStopCommand: true })],
+    'env TZ=UTC0 systemctl start --no-block wg-quick@wg0.service',
+  ],
+  ['a script of the first boot', [service('regenerate-keys.service', { state: 'completed' })], ''],
   ['a container that starts at boot', [{ ...game, startMode: 'boot' }], ''],
   ['a stopped container', [{ ...game, state: 'stopped' }], ''],
   ['a unit that starts on demand', [service('user@0.service', { startMode: 'on-demand' })], ''],
@@ -59,4 +65,16 @@ test('a job may finish after its second start, but a server may not', () => {
   const finished: Workload = { ...game, state: 'stopped', hasExitedCleanly: true, startedAtMs: 9 };
   assert.deepEqual([hasStayedDown(game, finished), listDueStarts([game], [finished])], [false, []]);
   assert.equal(hasStayedDown({ ...game, ageMs: 7 * 86_400_000 }, finished), true);
+});
+
+test('starts a container again once what it may need is up, and gives up when a round has brought nothing up', () => {
+  const [db, app] = [{ ...game, name: 'db' }, { ...game, name: 'app', startMode: 'boot' } as const];
+  const down = { ...app, state: 'stopped' } as const;
+  const decide = (now: Workload, started: Workload, elapsedMs: number) =>
+    listRepeatedStarts([db, app], [now, down], { started: [started], elapsedMs });
+  assert.equal(decide(db, db, 5000), 'wait');
+  assert.equal(decide({ ...db, isWarmingUp: true }, db, 60_000), 'wait');
+  assert.deepEqual(decide({ ...db, isWarmingUp: true }, db, 120_000), [app]);
+  assert.deepEqual(decide(db, db, 15_000), [app]);
+  assert.deepEqual(decide(db, app, 15_000), []);
 });

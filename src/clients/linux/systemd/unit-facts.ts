@@ -20,6 +20,7 @@ const dependencyProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
 const startProperties = ['InactiveExitTimestamp', 'ActiveEnterTimestamp', 'ExecMainStartTimestamp', 'ConditionTimestamp'];
 const properties = [
   'Id,Names,Description,LoadState,ActiveState,SubState,UnitFileState,FragmentPath,Type,ExecMainCode,ExecMainStatus,NRestarts,TriggeredBy',
+  'ExecStop',
   ...dependencyProperties,
   ...startProperties,
 ].join();
@@ -80,6 +81,7 @@ function parseUnit(block: string, source: CommandOutputOrigin): UnitFacts {
     unitFileState: get('UnitFileState'),
     isLocal: get('FragmentPath').startsWith('/etc/'),
     type: get('Type'),
+    hasStopCommand: get('ExecStop') !== '',
     // The code 1 is CLD_EXITED.
     hasExitedCleanly: get('ExecMainCode') === '1' && get('ExecMainStatus') === '0',
     restarts: Number(getValid('NRestarts', /^\d{0,10}$/)),

@@ -25,11 +25,17 @@ export function startInterruptedWorkloads(
   const { mounts = [], lasting = [], nofailShares = [] } = baseline;
   const missing = mounts.filter((path) => lists['mounts']?.includes(path) !== true && !engineMountPattern.test(path));
   const lacksBootMount = missing.some((path) => lasting.includes(buildAutostartKey('mounts', path)) || nofailShares.includes(path));
-  const interrupted = listStartedByHand(listBaselineWorkloads(baseline))
+  const all = listBaselineWorkloads(baseline);
+  const interrupted = all
     .filter(({ kind }) => (kind === 'container' ? missing.length === 0 : !lacksBootMount))
     .filter(({ kind, name }) =>
       comparison.workloads.some(({ before, history }) => before?.kind === kind && before.name === name && history.wasRestarted),
     );
   const machine = { title, hostShell: getHostShell(context, title), start: lists['start']?.[0] ?? '' };
-  return startWorkloads(machine, listDueStarts(interrupted, listKnownWorkloads(workloads)), context);
+  const current = listKnownWorkloads(workloads);
+  const due = listDueStarts(
+    listStartedByHand(all).filter((one) => interrupted.includes(one)),
+    current,
+  );
+  return startWorkloads(machine, { due, before: interrupted, current }, context);
 }
