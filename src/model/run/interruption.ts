@@ -39,5 +39,5 @@ export function parseInterruptionId(id: string): AcceptableFinding | undefined {
 
 /** @param retry - The command that would otherwise meet the same obstacle. */
 export function offerInterruption(ids: readonly string[], retry: RichText): RichText {
-  return rich`to go ahead anyway, which may interrupt that: ${cmd`${retry}${ids.map((id) => ` --accept ${id}`).join('')}`}`;
+  return rich`to go ahead anyway, which may interrupt that: ${cmd`${retry} --now${ids.map((id) => ` --accept ${id}`).join('')}`}`;
 }

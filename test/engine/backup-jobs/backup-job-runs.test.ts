@@ -57,7 +57,7 @@ test('patches a guest only after a job that runs all night', async () => {
 
 test('postpones a guest whose job outlasts the window', async () => {
   const log = await patchGuest('after: 1m', { time: '9h', config: "windows: ['sun 04:00-05:00']" });
-  assert.match(log, /not started, because a backup lasts longer than the run can wait.*proxroll run 120 --accept 120\/backup-jobs/);
+  assert.match(log, /not started, because a backup lasts longer than the run can wait.*proxroll run 120 --now --accept 120\/backup-jobs/);
   assert.doesNotMatch(log, /look: started/);
 });
 
@@ -89,7 +89,7 @@ test('does not reboot if it cannot wait for a job that the reboot would skip', a
     config: 'deadlines: { drain: 1 }',
     expect: '{ run: paused, nodes: { pve1: { reboots: 0 } } }',
   });
-  assert.match(log, /the backup job "04:02" to nas.*proxroll resume --accept pve1\/backup-jobs/);
+  assert.match(log, /the backup job "04:02" to nas.*proxroll resume --now --accept pve1\/backup-jobs/);
 });
 
 test('reboots despite the job once a person has accepted that', async () => {

@@ -104,7 +104,7 @@ for (const [what, yieldTo] of [
   const options = { config: { deadlines: { drain: 5 } }, events: [planned] };
   test(`${what} is postponed for a job that it cannot wait for`, async () => {
     const site = (await BackupSite.create(options)).scheduleJob(9);
-    await assert.rejects(site.clock.drive(yieldTo('pve1', site.context)), /"daily".*proxroll resume --accept pve1\/backup-jobs$/);
+    await assert.rejects(site.clock.drive(yieldTo('pve1', site.context)), /"daily".*proxroll resume --now --accept pve1\/backup-jobs$/);
   });
 
   test(`${what} goes ahead of a job if a person has accepted that`, async () => {
