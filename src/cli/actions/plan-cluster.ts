@@ -73,14 +73,17 @@ export async function checkNodes(runtime: Runtime): Promise<PlanResult> {
   });
 }
 
+/** A guest's risk that is found only now may also hold back its node's reboot, so the nodes must be checked again. */
+async function hasNewGuestAtRisk({ ports }: Runtime, known: readonly number[]): Promise<boolean> {
+  return (await listGuestsAtRisk(ports.store)).some((vmid) => !known.includes(vmid));
+}
+
 /** Checks the nodes, and what a restart would cost the other machines. */
 export async function checkNodesAndRestarts(runtime: Runtime): Promise<PlanResult> {
   const known = await listGuestsAtRisk(runtime.ports.store);
   const first = await checkNodes(runtime);
   const risks = await checkMachineRestarts(first.cluster, runtime);
-  // A guest's risk that is found only now may also hold back its node's reboot.
-  const hasNews = (await listGuestsAtRisk(runtime.ports.store)).some((vmid) => !known.includes(vmid));
-  const checked = hasNews ? await checkNodes(runtime) : first;
+  const checked = (await hasNewGuestAtRisk(runtime, known)) ? await checkNodes(runtime) : first;
   return {
     ...checked,
     findings: [
@@ -178,16 +181,21 @@ async function checkAndPlan(
 ): Promise<PlanResult> {
   const scope = await buildPreflightCheckScope(runtime, nodes);
   const holdFindings = [...(await listClusterHoldFindings(runtime)), ...(await listScheduleHoldFindings(runtime))];
-  const findings = [...holdFindings, ...runtime.stages.nodes.check(initialState, runtime.config, scope)];
-  if (onRefresh === undefined || findings.some(isBlockingFinding))
-    return flagStalePackageLists(runtime, await planWithWarnings(runtime, initialState, nodes, findings));
-  const { findings: refreshFindings, refreshed } = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
-  const clusterState = await discoverCluster(runtime);
-  const planned = await planWithWarnings(runtime, clusterState, nodes, [
+  const check = (cluster: ClusterState, more?: { readonly refreshed: true }): readonly Finding[] => [
     ...holdFindings,
-    ...runtime.stages.nodes.check(clusterState, runtime.config, { ...scope, refreshed: true }),
-    ...refreshFindings,
-  ]);
+    ...runtime.stages.nodes.check(cluster, runtime.config, { ...scope, ...more }),
+  ];
+  const plan = async (cluster: ClusterState, listFindings: (of: ClusterState) => readonly Finding[]): Promise<PlanResult> => {
+    const known = await listGuestsAtRisk(runtime.ports.store);
+    const planned = await planWithWarnings(runtime, cluster, nodes, listFindings(cluster));
+    if (planned.plan.nodePlans.length === 0 || !(await hasNewGuestAtRisk(runtime, known))) return planned;
+    const again = await discoverCluster(runtime);
+    return planWithWarnings(runtime, again, nodes, listFindings(again));
+  };
+  if (onRefresh === undefined || check(initialState).some(isBlockingFinding))
+    return flagStalePackageLists(runtime, await plan(initialState, (cluster) => check(cluster)));
+  const { findings: refreshFindings, refreshed } = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
+  const planned = await plan(await discoverCluster(runtime), (cluster) => [...check(cluster, { refreshed: true }), ...refreshFindings]);
   return { ...planned, refreshed };
 }
 
