@@ -130,3 +130,47 @@ test("reports a Windows VM that has no address after its node's reboot, until it
   await site.type('updates --refresh');
   assert.doesNotMatch(await site.type('status'), /has lost its address/);
 });
+
+test("keeps a twin's restart waiting after the owner has rolled the broken guest back", async () => {
+  const database = { services: ['mariadb.service'], losesServices: ['mariadb.service'] };
+  const proxy = buildGuest('proxy', { services: ['nginx.service'] });
+  const site = await createSite({ 100: proxy, 101: buildGuest('db1', database), 102: buildGuest('db2', database) });
+  site.repositories.publishSecurityFix('libssl3t64');
+  await site.until(5);
+  const [broken, spared] = site.countRestarts(101) > 0 ? [101, 102] : [102, 101];
+  assert.match(await site.type(`rollback ${broken} --yes`), /the restart for the same update will wait until you restart it/);
+  await site.until(15);
+  assert.deepEqual([site.countRestarts(spared), site.getSystem(spared).services.includes('mariadb.service')], [0, true]);
+});
+
+test('restarts a guest without a doubt once the owner has stopped its container with --rm', async () => {
+  const site = await createSite({ 100: buildGuest('apps', { ...docker, ephemeral: ['container game'] }) });
+  site.repositories.publishSecurityFix('libssl3t64');
+  await site.until(5);
+  Object.assign(site.getSystem(100), { ephemeral: [], containers: ['web'], createdContainers: ['web'] });
+  await site.until(6);
+  assert.equal(site.countRestarts(100), 1);
+  assert.doesNotMatch(await site.type('status'), /may be broken/);
+});
+
+test('a dry run names a program that was started after the last inspection', async () => {
+  const site = await createSite({ 100: buildGuest('apps', {}) });
+  await site.until(5);
+  site.getSystem(100).ephemeral = ['program python3 bot.py'];
+  assert.match(await site.type('run --dry-run --reboot-only pve1'), /python3 bot\.py was started from a login/);
+});
+
+test('does not say that nothing needs doing while a backup is in the way of every run', async () => {
+  const site = await createSite({ 100: buildGuest('apps', {}, { backupMs: 6 * 3_600_000 }) });
+  const startsMs = [10, 17, 24].map((sunday) => toInstantMs(sunday, '01:00'));
+  site.world.backupJobs.add({
+    storage: 'local',
+    schedule: 'sun 01:00',
+    findNextStartMs: (afterMs) => startsMs.find((ms) => ms > afterMs) ?? 0,
+  });
+  site.repositories.publishKernel();
+  await site.until(19);
+  const status = await site.type('status');
+  assert.match(status, /more than one run/);
+  assert.doesNotMatch(status, /You need not act/);
+});

@@ -34,7 +34,8 @@ function inspectContainers(process: SimProcess, names: readonly string[]): numbe
   const existing = names.filter((name) => [containers, crashingContainers, createdContainers].some((list) => list.includes(name)));
   for (const name of existing) {
     // Swarm tasks have no restart policy, because Swarm restarts them itself.
-    const policy = isSwarmTask(name) || startedByHand.includes(name) ? 'no' : 'unless-stopped';
+    const policy =
+      isSwarmTask(name) || startedByHand.includes(name) || node.ephemeral.includes(`container ${name}`) ? 'no' : 'unless-stopped';
     const isCrashing = crashingContainers.includes(name);
     const status = containers.includes(name) ? 'running' : isCrashing || starts.awaitingRestart.has(name) ? 'restarting' : 'exited';
     const { atMs = node.bootedAtMs, restarts = 0 } = starts.get(name) ?? {};

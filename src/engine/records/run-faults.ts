@@ -63,7 +63,10 @@ export function updateFaults(record: MachineRecord, state: RunState): MachineRec
   const work = listRemainingWorkNotes(record.title, state).length > 0 ? 'command' : 'packages';
   const { fault } = describeTurn(skip.causes, skip.remedy, record, state);
   const { checks, headline } = findNodeLimit(state, record.title) ?? {};
-  const obstacle = checks === undefined ? {} : { obstacle: { checks, headline } };
+  const hasRecurred = record.unfinished?.some(
+    ({ run, obstacle: last }) => last?.checks.some((check) => checks?.includes(check)) === true && (run !== state.run || last.hasRecurred),
+  );
+  const obstacle = checks === undefined ? {} : { obstacle: { checks, headline, ...(hasRecurred === true ? { hasRecurred } : {}) } };
   return { ...record, unfinished: addUnfinishedWork(unfinished, { ...fault, ...obstacle, copies: [], work, result: 'skipped' }) };
 }
 

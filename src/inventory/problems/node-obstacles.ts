@@ -27,7 +27,7 @@ export function recheckNodeObstacle(
   const { redact = (text: string): string => text } = runtime;
   const recheck = (work: UnfinishedWork): UnfinishedWork => {
     if (work.obstacle === undefined) return work;
-    const { checks, headline } = work.obstacle;
+    const { checks, headline, hasRecurred } = work.obstacle;
     // No check sees that a refresh fails.
     if (checks.includes('packages') && rows.find((row) => row.title === title)?.lastListRefresh?.error !== undefined) return work;
     const schedule = findSchedule(runtime.config, work.schedule ?? defaultScheduleName)?.settings;
@@ -36,12 +36,20 @@ export function recheckNodeObstacle(
       ...applyRunSchedule(runtime.config, schedule),
       windows: [],
     });
+    const catchUp = cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`;
+    // An obstacle such as a weekly backup is gone by day, and back for each run.
+    if (now === undefined && !hasUnfinishedRun && hasRecurred === true) {
+      if (headline === undefined) return work;
+      const advice = rich`it is gone now, but may return; move it or the schedule, or catch up now: ${catchUp}`;
+      const cause = `an obstacle has stopped more than one run; the last time, ${headline}`;
+      return { ...work, brief: undefined, cause, advice: toAdviceSteps(advice), obstacle: { checks, hasRecurred } };
+    }
     if (now === undefined) {
       // No other run of the node can start before the unfinished one has ended.
       const advice = toAdviceSteps(
         hasUnfinishedRun
           ? 'the next scheduled run catches up, once the unfinished run has ended'
-          : rich`you need not act, because the next scheduled run catches up; to do that now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
+          : rich`you need not act, because the next scheduled run catches up; to do that now: ${catchUp}`,
       );
       return {
         ...work,

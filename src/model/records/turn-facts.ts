@@ -98,7 +98,13 @@ export const unfinishedWorkSchema = turnFaultSchema.extend({
   refreshError: z.string().optional(),
   /** The checks for which the timer has skipped a node, and what they last found. Each refresh repeats them. */
   obstacle: z
-    .object({ checks: z.array(z.string()).readonly(), headline: z.string().optional(), isGone: z.literal(true).optional() })
+    .object({
+      checks: z.array(z.string()).readonly(),
+      headline: z.string().optional(),
+      isGone: z.literal(true).optional(),
+      /** True if one of the checks has also stopped the run before. */
+      hasRecurred: z.literal(true).optional(),
+    })
     .optional(),
 });
 export type UnfinishedWork = Readonly<z.infer<typeof unfinishedWorkSchema>>;
