@@ -15,6 +15,7 @@ import { readWorkloads, workloadQueries } from '../../../engine/health/read-work
 import { findResolvedName, getLookupQueries, type LookupResult } from '../../../engine/health/system-health.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import { getBaselineCondition, isPermanent } from '../../../gates/machine-health/services-and-containers.ts';
+import { listStartedByHand } from '../../../model/health/started-by-hand.ts';
 import { isRunning, serializeWorkload, type Workload, type WorkloadReading } from '../../../model/health/workload.ts';
 import { getPortNumber } from '../../../gates/machine-health/ports.ts';
 import { serializeInterfaceAddress } from '../../../model/health/interface-address.ts';
@@ -108,7 +109,11 @@ export async function observeMachine(hostShell: HostShell, baseline: MachineHeal
   const queries = { ...healthQueries, ...getLookupQueries(baseline['resolves']?.[0]) };
   const { resolves, ...results } = (await runQueries(hostShell, queries)) as HealthResults & LookupResult;
   // A completed unit such as `postgresql.service` may be what starts a running one at boot.
-  const expected = listBaselineWorkloads(baseline).filter((one) => isRunning(one) || (one.state === 'completed' && one.isStatic !== true));
+  const before = listBaselineWorkloads(baseline);
+  const startedByHand = listStartedByHand(before);
+  const expected = before.filter(
+    (one) => isRunning(one) || (one.state === 'completed' && (one.isStatic !== true || startedByHand.includes(one))),
+  );
   const workloads = await readWorkloads(hostShell, results, expected);
   return { lists: { ...toLists(results), ...(await observeWorkers(hostShell, baseline)) }, workloads, ...omitUndefined({ resolves }) };
 }
