@@ -28,7 +28,7 @@ import {
 } from '../../clients/linux/openrc-services.ts';
 import { dockerContainersQuery, machineTimeQuery, podmanContainersQuery } from '../../clients/linux/os-facts.ts';
 import { runsSystemdQuery } from '../../clients/linux/systemd/systemd.ts';
-import { activeTriggersQuery, unitFactsQuery, userLingersQuery } from '../../clients/linux/systemd/unit-facts.ts';
+import { activeTriggersQuery, hasStopCommandQuery, unitFactsQuery, userLingersQuery } from '../../clients/linux/systemd/unit-facts.ts';
 import { listServiceWorkloads, type UnitFacts } from '../../model/health/systemd-units.ts';
 import {
   findWorkload,
@@ -87,15 +87,28 @@ function concatenate(results: readonly Workloads[]): Workloads {
   return results.find(({ known }) => !known) ?? knownValue(results.flatMap((result) => valueOrDefault(result, [])));
 }
 
+/** Only a completed service that was started by hand needs this fact. Few machines have one, so it is not part of the first question. */
+async function addStopCommands(hostShell: HostShell, services: readonly Workload[], uid?: number): Promise<Workloads> {
+  const completed = services.filter(({ state, startMode }) => state === 'completed' && startMode === 'manual');
+  const queries = completed.map(({ name }) => hasStopCommandQuery(parseUserServiceName(name).unit, uid));
+  const answers = await runQueryList(hostShell, queries);
+  return concatenate(
+    services.map((one) =>
+      mapQueryResult(answers[completed.indexOf(one)] ?? knownValue(false), (has) => [has ? { ...one, hasStopCommand: true } : one]),
+    ),
+  );
+}
+
 async function readServices(hostShell: HostShell, { units, triggers }: FirstResults, expected?: readonly string[]): Promise<Workloads> {
   if (!units.known) return (await readServicesWithoutSystemd(hostShell)) ?? units;
   const names = expected?.map(parseUserServiceName);
   const describe = async (listed: readonly UnitFacts[], active: FirstResults['triggers'], uid?: number): Promise<Workloads> => {
     const missing = (names ?? []).filter((name) => name.uid === uid && listed.every(({ id }) => id !== name.unit)).map(({ unit }) => unit);
     const [stopped = knownValue([])] = await runQueryList(hostShell, missing.length === 0 ? [] : [unitFactsQuery(missing, uid)]);
-    return mapQueryResult(combineQueryResults({ stopped, active }), (facts) =>
+    const services = mapQueryResult(combineQueryResults({ stopped, active }), (facts) =>
       listServiceWorkloads({ units: [...listed, ...facts.stopped], activeTriggers: facts.active, uid }),
     );
+    return services.known && expected === undefined ? addStopCommands(hostShell, services.value, uid) : services;
   };
   const results = [await describe(units.value, triggers)];
   const running = units.value

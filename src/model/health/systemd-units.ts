@@ -14,7 +14,6 @@ export interface UnitFacts {
   readonly isLocal: boolean;
   readonly type: string;
   readonly hasExitedCleanly: boolean;
-  readonly hasStopCommand?: boolean;
   readonly restarts: number;
   readonly startedAtMs: number | undefined;
   readonly triggeredBy: readonly string[];
@@ -54,7 +53,6 @@ export function listServiceWorkloads({ units, activeTriggers, uid }: ManagerUnit
           trigger,
           isStatic: unit.unitFileState === 'static' || undefined,
           hasExitedCleanly: unit.hasExitedCleanly || undefined,
-          hasStopCommand: (getState(unit) === 'completed' && unit.hasStopCommand) || undefined,
           startedAtMs: unit.startedAtMs,
         }),
       };

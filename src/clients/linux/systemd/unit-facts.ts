@@ -20,7 +20,6 @@ const dependencyProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
 const startProperties = ['InactiveExitTimestamp', 'ActiveEnterTimestamp', 'ExecMainStartTimestamp', 'ConditionTimestamp'];
 const properties = [
   'Id,Names,Description,LoadState,ActiveState,SubState,UnitFileState,FragmentPath,Type,ExecMainCode,ExecMainStatus,NRestarts,TriggeredBy',
-  'ExecStop',
   ...dependencyProperties,
   ...startProperties,
 ].join();
@@ -81,7 +80,6 @@ function parseUnit(block: string, source: CommandOutputOrigin): UnitFacts {
     unitFileState: get('UnitFileState'),
     isLocal: get('FragmentPath').startsWith('/etc/'),
     type: get('Type'),
-    hasStopCommand: get('ExecStop') !== '',
     // The code 1 is CLD_EXITED.
     hasExitedCleanly: get('ExecMainCode') === '1' && get('ExecMainStatus') === '0',
     restarts: Number(getValid('NRestarts', /^\d{0,10}$/)),
@@ -95,6 +93,13 @@ function parseUnit(block: string, source: CommandOutputOrigin): UnitFacts {
 function parseTimestamp(text: string): number {
   const [, date, time] = /^\w+ ([\d-]{10}) ([\d:]{8}) UTC$/.exec(text) ?? [];
   return date === undefined ? Number.NaN : Date.parse(`${date}T${time}Z`);
+}
+
+/** Checks whether a unit runs a command when it is stopped. */
+export function hasStopCommandQuery(name: string, uid?: number): Query<boolean> {
+  return textQuery(buildSystemctlCommand(uid, 'show', '--property=ExecStop', assertNotCliOption(name)), (text) =>
+    /^ExecStop=\S/m.test(text),
+  );
 }
 
 /** Lists the sockets, timers and paths that are ready to start their services. */
