@@ -3,7 +3,7 @@
  * frozen or disconnected fails in the same way. When the agent is killed its calls never settle, so no `catch` or `finally`
  * runs.
  */
-import { limitConcurrentGuestCommands, limitConcurrentPerlTools } from '../../src/ports/semaphore.ts';
+import { limitConcurrentGuestCommands, limitConcurrentPerlTools } from '../../src/ports/command-limits.ts';
 import {
   getBatchDeadlineMs,
   ShellError,

@@ -6,6 +6,7 @@
  * A machine that cannot be read keeps its last reading beside the error. Its status is not stored, because that depends on the age of the
  * data: every view calls `assessInventory`.
  */
+import { Semaphore } from 'async-mutex';
 import { runQueryList } from '../clients/core/query.ts';
 import { distroInfoQuery } from '../clients/linux/support-dates.ts';
 import { findMachineConfigByVmid } from '../config/machine-settings.ts';
@@ -23,7 +24,6 @@ import type { MachinePatchStatus } from '../model/metrics.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { hasStepRole } from '../model/plan/step.ts';
 import { valueOrDefault } from '../model/query-result.ts';
-import { createSemaphore } from '../ports/semaphore.ts';
 import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
 import { listUpgradingSchedules } from '../engine/schedules/schedule-scope.ts';
 import { listInventoryTargets, type InventoryTarget } from './targets.ts';
@@ -75,7 +75,7 @@ export async function collectInventory(
     history: await readPatchHistory(runtime.ports, cluster),
     distroInfo: await readDistroInfo(runtime, cluster),
   };
-  const slots = createSemaphore(maxConcurrentInspections);
+  const slots = new Semaphore(maxConcurrentInspections);
 
   const buildRow = async (target: InventoryTarget): Promise<InspectedTarget> => {
     const stored = previousRows.get(getInventoryRowId(target.row));
@@ -87,7 +87,7 @@ export async function collectInventory(
     // The administrator may be upgrading a drained node, so nothing must take apt's locks there.
     const isDrained = target.kind === 'node' && target.row.name === drainedNode;
     const limits = isDrained || keptLists.includes(title) ? { fetchLists: false, fetchChangelogs: false } : {};
-    const release = await slots.acquire();
+    const [, release] = await slots.acquire();
     try {
       // Only guests and other machines are asked now. What is known about the others dates from the discovery of the cluster.
       const checkedAtMs = target.kind === 'machine' ? clock.now() : cluster.takenAtMs;

@@ -1,5 +1,5 @@
 /** Routes each command to the right shell for its host (local, SSH or guest), and reports it for the debug log. */
-import { limitConcurrentGuestCommands, limitConcurrentPerlTools } from '../../ports/semaphore.ts';
+import { limitConcurrentGuestCommands, limitConcurrentPerlTools } from '../../ports/command-limits.ts';
 import { ShellError, type CommandResult, type ShellCommand, type CommandLogEntry, type Host, type Shell } from '../../ports/shell.ts';
 import type { Clock } from '../../ports/clock.ts';
 

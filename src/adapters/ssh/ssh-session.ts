@@ -1,7 +1,7 @@
 /** Runs a script over a pooled SSH connection, and handles the concurrency limit, the timeout and reconnecting. */
+import { Semaphore } from 'async-mutex';
 import type { Clock } from '../../ports/clock.ts';
 import { ShellError, type Argv, type Host, type ShellErrorKind } from '../../ports/shell.ts';
-import { createSemaphore } from '../../ports/semaphore.ts';
 import { startDeadline, type Deadline } from '../shell/deadline.ts';
 import { SshConnectError, type SshConnection } from './ssh-connection.ts';
 
@@ -117,7 +117,7 @@ interface PooledConnection {
 /** Keeps one connection per machine, and limits how many commands run on it at once. */
 export class SshConnectionPool {
   readonly #open: OpenConnection;
-  readonly #semaphores = new Map<string, () => Promise<() => void>>();
+  readonly #semaphores = new Map<string, Semaphore>();
   readonly #connections = new Map<string, PooledConnection>();
   readonly #maxChannels: number;
 
@@ -127,13 +127,11 @@ export class SshConnectionPool {
     this.#maxChannels = channels;
   }
 
-  acquireSlot({ name }: Host): Promise<() => void> {
-    let acquire = this.#semaphores.get(name);
-    if (acquire === undefined) {
-      acquire = createSemaphore(this.#maxChannels).acquire;
-      this.#semaphores.set(name, acquire);
-    }
-    return acquire();
+  async acquireSlot({ name }: Host): Promise<() => void> {
+    const semaphore = this.#semaphores.get(name) ?? new Semaphore(this.#maxChannels);
+    this.#semaphores.set(name, semaphore);
+    const [, release] = await semaphore.acquire();
+    return release;
   }
 
   /** Returns the pooled connection, or opens a new one that concurrent callers share. After a failure, the next call tries again. */

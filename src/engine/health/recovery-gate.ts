@@ -1,4 +1,5 @@
 /** Records what works in each guest before its restart, and holds further nodes back until everything that it has disrupted works as before. */
+import { Semaphore } from 'async-mutex';
 import { findPostRestartHealthProblem, type ProbeResult, type Regression } from '../../gates/machine-health/recovery.ts';
 import { defaultVoteLossDelayMs } from '../../gates/disruption/routers.ts';
 import { formatShortList } from '../../model/text/format.ts';
@@ -16,7 +17,6 @@ import {
 } from '../../model/health/health.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
-import { createSemaphore } from '../../ports/semaphore.ts';
 import type { RunContext } from '../context/run-context.ts';
 import type { RecoveryProbeTarget } from '../context/runtime.ts';
 import { isTransientError } from '../errors/transient-errors.ts';
@@ -292,11 +292,6 @@ async function observe(target: RecoveryProbeTarget): Promise<QueryResult<readonl
 }
 
 function mapLimited<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<readonly R[]> {
-  const limit = createSemaphore(maxConcurrentProbes);
-  return Promise.all(
-    items.map(async (item) => {
-      const release = await limit.acquire();
-      return work(item).finally(release);
-    }),
-  );
+  const limit = new Semaphore(maxConcurrentProbes);
+  return Promise.all(items.map((item) => limit.runExclusive(() => work(item))));
 }

@@ -2,12 +2,12 @@
  * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
  * run continues without it.
  */
+import { Mutex } from 'async-mutex';
 import { allowsAutomaticRollback, maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback/automatic-guest-rollback.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
-import { createSemaphore, type Semaphore } from '../../ports/semaphore.ts';
 import { chooseEarlyGuestPatchMode, selectGuestsPatchedBeforeNodes, type EarlyGuestPatchMode } from '../planning/before-nodes.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { betweenMachines, CancelRequestedError, ignoringPause, pauseBetweenMachinesIfRequested } from '../requests/control-requests.ts';
@@ -62,7 +62,7 @@ type StagePhase = 'before-nodes' | 'after-nodes';
 
 interface StepQueues {
   readonly restarts: RestartQueue;
-  readonly backups: Semaphore;
+  readonly backups: Mutex;
 }
 
 /**
@@ -76,7 +76,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   const stagePlans = (plan?.machines ?? []).filter((machinePlan) => machinePlan.stage === stage.name);
   const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
   await skipDeletedGuests(machinePlans, context);
-  const queues = { restarts: (context.perRun.restartQueue ??= new RestartQueue()), backups: createSemaphore(1) };
+  const queues = { restarts: (context.perRun.restartQueue ??= new RestartQueue()), backups: new Mutex() };
   const max = stage.getMaxConcurrency?.(context.runtime.config) ?? 4;
   const running = new Map<MachinePlan, Promise<void>>();
   const errors: unknown[] = [];

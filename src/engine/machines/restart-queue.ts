@@ -2,7 +2,7 @@
  * Lets one machine restart at a time, so that one of two redundant servers is always up. A guest that is back is still watched for a while.
  * During that time it holds up only the machines that could be its partners.
  */
-import { createSemaphore } from '../../ports/semaphore.ts';
+import { Mutex } from 'async-mutex';
 
 declare module '../context/per-run-state.ts' {
   interface PerRunState {
@@ -17,7 +17,7 @@ interface Restart {
 }
 
 export class RestartQueue {
-  readonly #slot = createSemaphore(1);
+  readonly #slot = new Mutex();
   readonly #restarts = new Map<string, Restart>();
 
   /** Waits until the machine may restart. The returned function must be called once its turn is over. */

@@ -1,4 +1,5 @@
 /** Checks each machine once more at the first refresh after its update, its repair, or the start that has put its update to use. What has failed since opens a problem, and nothing is rolled back. */
+import { Semaphore } from 'async-mutex';
 import { readRun } from '../../engine/stored-runs/stored-runs.ts';
 import { listTurnSteps } from '../../engine/turns/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
@@ -9,7 +10,6 @@ import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
-import { createSemaphore } from '../../ports/semaphore.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
 import { hasStartedSinceTurn, judgeFirstStart, type LateFinding } from './first-start.ts';
@@ -40,10 +40,10 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
   await updateMachineRecords(runtime.ports, (records) => records.map(noteStart), cluster);
   const getKey = ({ run, title }: Recheck): string => `${run}/${title}`;
   const found = new Map<string, UnverifiedTurn | undefined>();
-  const limit = createSemaphore(maxConcurrentChecks);
+  const limit = new Semaphore(maxConcurrentChecks);
   const check = async ({ title, recheck }: MachineRecord): Promise<void> => {
     if (recheck === undefined) return;
-    const release = await limit.acquire();
+    const [, release] = await limit.acquire();
     const result = await runOrReturnSkipReason(title, runtime, () =>
       nowMs - recheck.atMs > maxAgeMs ? nothingFound : inspect(title, recheck, cluster, runtime),
     ).finally(release);

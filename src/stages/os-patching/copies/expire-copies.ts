@@ -2,6 +2,7 @@
  * Deletes the copies that stay for a fixed time, when that is over. The snapshot of a verified update also goes if it is in the way. This
  * covers all guests, whichever the run has selected, and `inventory/expire-copies.ts` does the same between runs.
  */
+import { Mutex } from 'async-mutex';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { isRunOver, type RunState } from '../../../engine/journal/run-state.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
@@ -18,7 +19,6 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { findExpiryMs, isSameCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import { listTimedCopies } from '../../../model/copies/decide-copies.ts';
 import { isIntervention, readStoredPurpose } from '../../../model/run/purpose.ts';
-import { createSemaphore } from '../../../ports/semaphore.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
 import { findGuest, listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
@@ -29,7 +29,7 @@ import { listSaves } from '../../../model/copies/saves.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
-    poolRelease?: ReturnType<typeof createSemaphore>;
+    poolRelease?: Mutex;
   }
 }
 
@@ -159,14 +159,11 @@ export async function releaseSnapshotsOnPools(asking: string, vmid: number, cont
     ({ guest, tracker }) => tracker.listKeptSnapshots().length > 0 && listPools(guest).some((pool) => pools.includes(pool)),
   );
   if (neighbours.length === 0) return false;
-  const release = await (context.perRun.poolRelease ??= createSemaphore(1)).acquire();
-  try {
+  await (context.perRun.poolRelease ??= new Mutex()).runExclusive(async () => {
     for (const tracked of neighbours) await deleteTimedCopies(tracked, tracked.tracker.listKeptSnapshots());
     await waitForFreedSpace(context);
-    return true;
-  } finally {
-    release();
-  }
+  });
+  return true;
 }
 
 export async function releaseSnapshotsBeforeMigration(vmid: number, context: RunContext): Promise<void> {

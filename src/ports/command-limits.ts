@@ -1,36 +1,6 @@
-/** A semaphore, and shell wrappers that use it to limit how many expensive commands run at once. */
+/** Shell wrappers that limit how many expensive commands run at once. */
+import { Semaphore } from 'async-mutex';
 import type { Argv, ShellCommand, Host, Shell } from './shell.ts';
-
-export interface Semaphore {
-  /**
-   * Waits until a slot is free. Callers get their slots in the order in which they asked.
-   *
-   * @returns The function that releases the slot. Calling it twice is harmless.
-   */
-  acquire(): Promise<() => void>;
-}
-
-export function createSemaphore(size: number): Semaphore {
-  let free = size;
-  const waiting: (() => void)[] = [];
-  const createRelease = (): (() => void) => {
-    let isReleased = false;
-    return () => {
-      if (isReleased) return;
-      isReleased = true;
-      const next = waiting.shift();
-      if (next === undefined) free += 1;
-      else next();
-    };
-  };
-  return {
-    async acquire() {
-      if (free > 0) free -= 1;
-      else await new Promise<void>((resolve) => waiting.push(resolve));
-      return createRelease();
-    },
-  };
-}
 
 /**
  * Limits how many calls run at once. A command's timeout starts only when the command gets a slot.
@@ -43,18 +13,12 @@ function withConcurrencyLimit(
   getQueue: (host: Host, commands: readonly ShellCommand[]) => string | undefined,
 ): Shell {
   const semaphores = new Map<string, Semaphore>();
-  const runWithSlot = async <T>(queue: string, run: () => Promise<T>): Promise<T> => {
-    const semaphore = semaphores.get(queue) ?? createSemaphore(size);
+  const runLimited = <T>(queue: string | undefined, run: () => Promise<T>): Promise<T> => {
+    if (queue === undefined) return run();
+    const semaphore = semaphores.get(queue) ?? new Semaphore(size);
     semaphores.set(queue, semaphore);
-    const release = await semaphore.acquire();
-    try {
-      return await run();
-    } finally {
-      release();
-    }
+    return semaphore.runExclusive(run);
   };
-  const runLimited = <T>(queue: string | undefined, run: () => Promise<T>): Promise<T> =>
-    queue === undefined ? run() : runWithSlot(queue, run);
   return {
     run: (host, command) => runLimited(getQueue(host, [command]), () => inner.run(host, command)),
     runAll: (host, commands) => runLimited(getQueue(host, commands), () => inner.runAll(host, commands)),
