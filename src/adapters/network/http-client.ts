@@ -1,7 +1,4 @@
-/**
- * Sends HTTP requests. Ordinary HTTPS uses fetch. Requests with custom certificates use `node:https`, because fetch does not support them.
- * Plain HTTP uses `node:http`, because loading fetch costs 16 MiB of memory.
- */
+/** Sends HTTP requests. It does without fetch, which supports no custom certificates and costs 16 MiB of memory. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
@@ -43,24 +40,14 @@ export function createHttpClient(accepted: (origin: string) => Promise<string | 
       try {
         if (request.accepted === true) {
           const socket = await connectWithPinnedCertificate(request, await accepted(getUrlOrigin(request.url)), signal);
-          return await sendWithNodeRequest(request, signal, { createConnection: () => socket });
+          return await sendRequest(request, signal, { createConnection: () => socket });
         }
-        const canUseFetch = !request.url.startsWith('http:') && request.trusts === undefined && request.anyCertificate !== true;
-        return canUseFetch ? await sendWithFetch(request, signal) : await sendWithNodeRequest(request, signal);
+        return await sendRequest(request, signal);
       } catch (error) {
         if (error instanceof HttpRequestError) throw error;
         throw toHttpError(request, error, signal.aborted);
       }
     },
-  };
-}
-
-async function sendWithFetch({ method, url, headers, body, maxBodyLength }: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
-  const response = await fetch(url, { method, signal, redirect: 'manual', ...omitUndefined({ headers, body }) });
-  return {
-    status: response.status,
-    headers: Object.fromEntries(response.headers),
-    body: response.body === null ? '' : await readBody(response.body, maxBodyLength),
   };
 }
 
@@ -115,7 +102,7 @@ export async function fetchCertificateFingerprint(origin: string): Promise<strin
   return fingerprint256;
 }
 
-async function sendWithNodeRequest(
+async function sendRequest(
   { method, url, headers, body, trusts, anyCertificate, maxBodyLength }: HttpRequest,
   signal: AbortSignal,
   connectionOptions: RequestOptions = { agent: false },
@@ -123,7 +110,14 @@ async function sendWithNodeRequest(
   const { request } = await (url.startsWith('http:') ? import('node:http') : import('node:https'));
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const tlsOptions = anyCertificate === true ? { rejectUnauthorized: false } : omitUndefined({ ca: trusts });
-    const clientRequest = request(url, { method, signal, ...connectionOptions, ...tlsOptions, ...omitUndefined({ headers }) });
+    // Some services, such as Discord, refuse a request that names no client.
+    const clientRequest = request(url, {
+      method,
+      signal,
+      ...connectionOptions,
+      ...tlsOptions,
+      headers: { 'user-agent': 'proxroll', ...headers },
+    });
     clientRequest.once('response', resolve);
     clientRequest.once('error', reject);
     clientRequest.end(body);
@@ -149,8 +143,7 @@ async function readBody(chunks: AsyncIterable<unknown>, maxLength = maxResponseB
   return text + decoder.decode();
 }
 
-const connectErrorCodes =
-  /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EADDRNOTAVAIL|ENOTFOUND|EAI_\w+|UND_ERR_CONNECT_TIMEOUT|ERR_INVALID_URL)$/;
+const connectErrorCodes = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EADDRNOTAVAIL|ENOTFOUND|EAI_\w+|ERR_INVALID_URL)$/;
 /** OpenSSL and Node.js use these codes for certificate problems and for servers that do not speak TLS. */
 const tlsErrorCodes = /CERT|SELF_SIGNED|UNABLE_TO_|ERR_TLS|ERR_SSL|HOSTNAME_MISMATCH|^EPROTO$|INVALID_CA|INVALID_PURPOSE/;
 
@@ -164,10 +157,7 @@ function toHttpError({ url, deadlineMs }: HttpRequest, error: unknown, timedOut:
   return new HttpRequestError(kind, origin, detail);
 }
 
-/**
- * Finds the underlying error of a failed request. `fetch` only reports "fetch failed" and puts the real error in `cause`. If the host has
- * several addresses, the cause is an AggregateError whose entries all have the same code.
- */
+/** Finds the underlying error of a failed request. If the host has several addresses, it is the first entry of an AggregateError. */
 function findRootCause(error: unknown): { readonly code: string; readonly message: string } {
   let current = error;
   for (;;) {
