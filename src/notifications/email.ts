@@ -2,6 +2,7 @@
  * Renders a notification as an e-mail with a plain-text and an HTML part. The HTML uses only simple elements and inline styles, which all mail
  * clients support.
  */
+import { escapeHtml } from '../report/html/markup.ts';
 import { formatBytes, mib } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import {
@@ -133,8 +134,4 @@ function buildFooter(message: NotificationMessage, attachmentNote: string): read
     { kind: 'prose', text: `${text} For details, run:` },
     { kind: 'command', text: getDetailsCommand(message) },
   ];
-}
-
-function escapeHtml(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 }

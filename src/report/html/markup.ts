@@ -10,21 +10,21 @@ type Value = RichText | number | SafeHtml | readonly SafeHtml[];
 
 export const emptyHtml: SafeHtml = { source: '' };
 
-/** This template tag escapes interpolated strings, and inserts `SafeHtml` values unchanged. */
+/** This template tag escapes interpolated strings, without their control characters and outer spaces, and inserts `SafeHtml` values unchanged. */
 export function markup(parts: TemplateStringsArray, ...values: readonly Value[]): SafeHtml {
   return { source: parts.map((part, index) => `${part}${index < values.length ? renderValue(values[index] ?? '') : ''}`).join('') };
 }
 
 function renderValue(value: Value): string {
-  if (isRichText(value)) return escapeHtml(String(value));
+  if (isRichText(value)) return escapeHtml(toSingleLine(String(value)));
   if (typeof value === 'number') return String(value);
   return 'source' in value ? value.source : value.map(({ source }) => source).join('');
 }
 
-/** Escapes a value for use as text or in a double-quoted attribute. Control characters and outer spaces are removed. */
-function escapeHtml(text: string): string {
+/** Escapes a value for use as text or in a quoted attribute. */
+export function escapeHtml(text: string): string {
   const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
-  return toSingleLine(text).replaceAll(/[&<>"']/g, (mark) => entities[mark] ?? '');
+  return text.replaceAll(/[&<>"']/g, (mark) => entities[mark] ?? '');
 }
 
 export interface HtmlTableColumn {
