@@ -21,7 +21,7 @@ import { readSecrets, findInlineSecrets } from './config/secrets.ts';
 import { requesterPath } from './engine/requests/requester.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import { GrowingRedactor } from './model/secrets/redact.ts';
-import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.ts';
+import { decodeTextFile } from './model/text/encoding.ts';
 import type { ServiceInstaller } from './ports/service-installer.ts';
 import type { RunTimer } from './ports/timer.ts';
 import { verifyLogin } from './web/auth/login.ts';
@@ -94,8 +94,7 @@ const environment: CliEnvironment = {
   openLocalShell: async () => (await import('./adapters/shell/local-shell.ts')).createLocalShell({ clock }),
   readText: (file) => readTextFile(file, maxNamedFileBytes),
   writeText: (file, text) => writeFile(file, redactor.redact(text)),
-  appendText: async (file, text) =>
-    appendFile(file, encodeTextInFileEncoding(await readFileUpTo(file, maxConfigBytes).catch(() => new Uint8Array()), text)),
+  appendText: (file, text) => appendFile(file, text),
   writeBytes: (file, bytes) => writeFile(file, bytes, { mode: 0o600 }),
   page: {
     serve: async () => void (await import('./page-main.ts')),

@@ -55,12 +55,10 @@ function formatWallClockMinute(minute: number): string {
   return new Date(minute * 60_000).toISOString().slice(0, 16).replace('T', ' ');
 }
 
-/** Explains why systemd rejects a schedule. Only its time zone can be the cause: Node.js knows old names that Debian 13 does not install. */
+/** Explains why systemd rejects a schedule. Only its time zone can be the cause. */
 export function explainRejectedTimeZone(timeZone: string): { readonly headline: string; readonly advice: string } {
-  const preferred = new Intl.DateTimeFormat('en-GB', { timeZone }).resolvedOptions().timeZone;
-  const example = preferred.includes('/') && preferred.toLowerCase() !== timeZone.toLowerCase() ? `, such as ${preferred}` : '';
   return {
     headline: `systemd does not know the time zone ${timeZone}, so the timer cannot follow the schedule`,
-    advice: `set time_zone to a name that it knows${example}; to list them: timedatectl list-timezones`,
+    advice: 'set time_zone to a name that it knows; to list them: timedatectl list-timezones',
   };
 }

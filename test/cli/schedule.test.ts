@@ -170,12 +170,12 @@ test('config check reports where the starts of systemd differ, and says if it co
 });
 
 for (const command of ['check', 'apply'])
-  test(`config ${command} blames a time zone that systemd does not know, and names a replacement`, async () => {
+  test(`config ${command} blames a time zone that systemd does not know`, async () => {
     const reject = () => Promise.reject(new CalendarRejectedError('systemd rejects it'));
-    const config = 'schedule: sat 03:00\ntime_zone: US/Eastern';
+    const config = 'schedule: sat 03:00\ntime_zone: Europe/Berlin';
     const { exit, text } = await call(['config', command], config, packaged, { listStarts: reject, apply: reject });
     assert.equal(exit, 2);
-    assert.match(text, /systemd does not know the time zone US\/Eastern.* such as America\/New_York/);
+    assert.match(text, /systemd does not know the time zone Europe\/Berlin.*timedatectl list-timezones/s);
   });
 
 test('gives the timer the times of all schedules, and not the packaged one', async () => {

@@ -143,9 +143,9 @@ machines:
   [
     'a letter of another encoding in a key or a value',
     'guests:\n  by_tag:\n    b\ufffdro: restart\n',
-    ['/c.yaml:3:5: this contains a character that is not valid UTF-8 (Windows-1252 or Latin-1?): save it as UTF-8'],
+    ['/c.yaml:3: the file is not UTF-8 text (UTF-16 or Latin-1?): save it as UTF-8'],
   ],
-  ['UTF-16 that does not say so', 'd\0r\0a\0i\0n\0', ['/c.yaml is not UTF-8 text (UTF-16 without a byte-order mark?): save it as UTF-8']],
+  ['UTF-16 that does not say so', 'd\0r\0a\0i\0n\0', ['/c.yaml:1: the file is not UTF-8 text (UTF-16 or Latin-1?): save it as UTF-8']],
   [
     'a blank that nobody sees',
     'drain:\u200balways\nreboot: never\n',
@@ -331,7 +331,6 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
     },
   ],
   ['yes and no, and a number in quotes', 'return_guests: No\nkeep_runs: "50"\n', { return_guests: false, keep_runs: 50 }],
-  ['a letter of another encoding in a comment', '# f\ufffdr Samstag\ndrain: always\n', { drain: 'always' }],
   [
     'one key of a group: the others keep their defaults',
     'limits: {failed_nodes: 4}\n',

@@ -73,11 +73,7 @@ const missing: readonly [where: string, setting: Setting, what: RegExp][] = [
   ['{ file: /etc/proxroll/token }', {}, /^\/etc\/proxroll\/token does not exist$/],
   ['{ file: /etc/proxroll/token }', { files: { '/etc/proxroll/token': '\n' } }, /is empty$/],
   ['{ file: /etc/proxroll/token }', { files: { '/etc/proxroll/token': 'one\ntwo\n' } }, /more than one line/],
-  [
-    '{ file: /etc/proxroll/token }',
-    { files: { '/etc/proxroll/token': 'p\ufffdss' } },
-    /token contains a character that is not valid UTF-8/,
-  ],
+  ['{ file: /etc/proxroll/token }', { files: { '/etc/proxroll/token': 'p\ufffdss' } }, /token is not UTF-8 text/],
   ['{ file: /etc/proxroll/token }', { files: { '/etc/proxroll/token': 't\0k\0' } }, /token is not UTF-8 text/],
   ['{ env: NTFY_TOKEN }', {}, /^the environment variable NTFY_TOKEN is not set$/],
   ['{ credential: ntfy }', {}, /no credential ntfy in \/etc\/credstore/],

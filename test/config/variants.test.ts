@@ -35,8 +35,7 @@ function savedAgain(text: string, random: RandomStream): Uint8Array {
   });
   const lines = rows.join(random.pick(['\n', '\r\n', '\r']));
   const mark = random.pick(['', '\ufeff']);
-  const utf16 = Buffer.from(`\ufeff${lines}`, 'utf16le');
-  return random.pick([Buffer.from(mark + lines), Buffer.from(mark + lines), utf16, Buffer.from(utf16).swap16()]);
+  return Buffer.from(mark + lines);
 }
 
 test('parses a configuration the same however it is saved', () => {

@@ -18,7 +18,7 @@ import { findTextEncodingProblem } from '../../model/text/encoding.ts';
 import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
 import {
   findMarkdownFence,
-  findUndecodableYamlScalars,
+  findCurlyQuotedScalars,
   findDuplicateYamlKeys,
   appendYamlTypoHint,
   stripSourceFromYamlError,
@@ -56,9 +56,7 @@ export function parseYamlWithPositions(
   adjust: (document: Document) => readonly YamlProblemAtOffset[],
   maxTokens = Infinity,
 ): ParsedYaml | { readonly problems: readonly YamlProblem[] } {
-  const problem = text.includes('\0')
-    ? { what: findTextEncodingProblem(text) ?? '' }
-    : (findMarkdownFence(text) ?? findOversizedYaml(text, maxTokens));
+  const problem = findEncodingProblem(text) ?? findMarkdownFence(text) ?? findOversizedYaml(text, maxTokens);
   if (problem !== undefined) return { problems: [problem] };
   const rows = text.split('\n');
   const addHint = ({ line = 0, what, ...column }: YamlProblem) => ({ line, ...column, what: appendYamlTypoHint(what, rows[line - 1]) });
@@ -96,7 +94,7 @@ function parseTree(
       })),
     };
   convertUnknownAliasesToText(document);
-  const found = [...adjust(document), ...findUndecodableYamlScalars(document), ...findDuplicateYamlKeys(document, lines)];
+  const found = [...adjust(document), ...findCurlyQuotedScalars(document), ...findDuplicateYamlKeys(document, lines)];
   return {
     value: document.toJS({ maxAliasCount: 100 }) as unknown,
     problems: [...mistakes, ...found.map(({ at, what }) => ({ ...toPosition(at), what }))],
@@ -187,4 +185,10 @@ function getStartOffset(node: unknown): number | undefined {
   if (!isNode(node) || !node.range) return undefined;
   // An empty value, as in `limits:`, has no position that is useful to the user, so the caller falls back to the key.
   return isScalar(node) && node.value === null && node.range[0] === node.range[1] ? undefined : node.range[0];
+}
+
+function findEncodingProblem(text: string): YamlProblem | undefined {
+  const problem = findTextEncodingProblem(text);
+  if (problem === undefined) return undefined;
+  return { line: text.split('\n').findIndex((row) => findTextEncodingProblem(row) !== undefined) + 1, what: `the file ${problem}` };
 }

@@ -1,6 +1,5 @@
 /** Finds YAML syntax errors, and text that YAML reads differently than its author intended. Follow-on errors are left out. */
 import { isMap, isPair, isScalar, Scalar, visit, type Document, type LineCounter, type YAMLError } from 'yaml';
-import { findTextEncodingProblem } from '../../model/text/encoding.ts';
 import { normalizeExporterName } from '../sections/exporters.ts';
 import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
 
@@ -182,16 +181,14 @@ function describeLookalikeCharacter(row: string): string | undefined {
   return code === undefined ? undefined : `this line has a special space (U+${code}): type a plain one instead`;
 }
 
-/** Finds keys and values with characters that could not be decoded. Such characters are harmless in comments. */
-export function findUndecodableYamlScalars(document: Document): readonly YamlProblemAtOffset[] {
+export function findCurlyQuotedScalars(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {
     Scalar: (_key, { value, type, range }) => {
       if (typeof value !== 'string') return;
       const isCurly =
         type === Scalar.PLAIN && /^[\u201c-\u201e\u2018-\u201a\u00ab\u00bb].*[\u201c\u201d\u2018\u2019\u00ab\u00bb]$/u.test(value);
-      const what = findTextEncodingProblem(value) ?? (isCurly ? 'has curly quotes: type " or \' instead' : undefined);
-      if (what !== undefined) found.push({ at: range?.[0] ?? 0, what: `this ${what}` });
+      if (isCurly) found.push({ at: range?.[0] ?? 0, what: 'this has curly quotes: type " or \' instead' });
     },
   });
   return found;

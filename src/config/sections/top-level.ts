@@ -1,5 +1,6 @@
 /** Defines every key of `/etc/proxroll/config.yaml`. The configuration reference is generated from the descriptions. */
 import { z } from 'zod';
+import { findTimeZone, suggestTimeZone } from '../../model/time/time-zone.ts';
 import { redundancySystems } from '../../model/storage/storage-redundancy.ts';
 import { certificateSchema } from './certificates.ts';
 import { exportersSchema, prometheusSchema } from './exporters.ts';
@@ -43,8 +44,8 @@ export const keysSchema = z.strictObject({
     ),
   time_zone: z
     .string()
-    .refine(isTimeZone, {
-      error: ({ input }) => `must be \`local\` or the name of a time zone, such as ${findTimeZoneByCity(String(input)) ?? 'Europe/Berlin'}`,
+    .refine((name) => name === 'local' || findTimeZone(name) !== undefined, {
+      error: ({ input }) => `must be \`local\` or the name of a time zone, such as ${suggestTimeZone(String(input)) ?? 'Europe/Berlin'}`,
     })
     .default('local')
     .describe("The time zone of the schedule and the windows, such as `Europe/Berlin`. `local` uses the node's time zone."),
@@ -288,21 +289,6 @@ function normalizeWebAddress(text: string): string | undefined {
   if (text.toLowerCase() === 'auto') return 'auto';
   const url = /^[^/]+:\d+(\/.*)?$/.test(text) ? `https://${text}` : text;
   return isHttpUrlWithoutLogin(url) ? new URL(url).origin : undefined;
-}
-
-function isTimeZone(name: string): boolean {
-  if (name === 'local') return true;
-  try {
-    new Intl.DateTimeFormat('en-GB', { timeZone: name });
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-function findTimeZoneByCity(city: string): string | undefined {
-  const word = city.trim().toLowerCase().replaceAll(/\s+/g, '_');
-  return Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(`/${word}`));
 }
 
 export type Config = z.infer<typeof keysSchema> & WithConfigSource;

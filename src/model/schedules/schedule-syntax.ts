@@ -1,4 +1,5 @@
 /** Parses the `schedule` setting and converts it to the calendar expressions of a systemd timer. */
+import { findTimeZone } from '../time/time-zone.ts';
 import {
   formatDaySelection,
   formatWeekdayRanges,
@@ -80,22 +81,14 @@ const datesByWeek: Readonly<Record<WeekOfMonth, string>> = {
  * @param timeZone - An IANA zone name, or `local` for this machine's zone.
  */
 export function toCalendarExpressions(starts: readonly ScheduledStart[], timeZone: string): readonly string[] {
-  const zone = timeZone === 'local' ? [] : [normalizeTimeZoneCase(timeZone)];
+  // systemd does not accept a name such as `europe/berlin`.
+  const zone = timeZone === 'local' ? [] : [findTimeZone(timeZone) ?? timeZone];
   const expressions = starts.flatMap(({ days, weeks, minuteOfDay }) => {
     const dayNames = new Set(days).size === weekdays.length ? [] : [formatWeekdayRanges(days, '..').join(',')];
     const dates = weeks?.map((week) => datesByWeek[week]) ?? ['*-*-*'];
     return dates.map((date) => [...dayNames, date, `${formatMinuteOfDay(minuteOfDay)}:00`, ...zone].join(' '));
   });
   return [...new Set(expressions)];
-}
-
-/**
- * Corrects a name such as `europe/berlin`, which JavaScript accepts but systemd does not. If JavaScript prefers a different name, such as
- * Asia/Calcutta for Asia/Kolkata, the configured one is kept, because Debian may not install the other.
- */
-function normalizeTimeZoneCase(name: string): string {
-  const { timeZone } = new Intl.DateTimeFormat('en-GB', { timeZone: name }).resolvedOptions();
-  return timeZone.toLowerCase() === name.toLowerCase() ? timeZone : name;
 }
 
 /** The number of days for which scheduled starts are listed. Four years contain every month length, including a February with 29 days. */

@@ -3,7 +3,7 @@
  * not updated with the package tzdata, and can be years older.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { parsePosixRule, parseZoneFile, type ZoneRules } from './zone-file.ts';
 
 const zoneFolder = '/usr/share/zoneinfo';
@@ -49,18 +49,27 @@ export function fromLocalTime(day: number, minuteOfDay: number): number {
   return toLocalDate(afterChangeMs).getTime() === wallClockMs ? afterChangeMs : wallClockMs - getLocalOffsetMs(wallClockMs - dayMs);
 }
 
+/** As in the C library, `TZ` may hold a rule instead of a name, and a machine without a zone is on UTC. */
 function getZoneRules(timeZone: string): ZoneRules {
   const name = timeZone === 'local' ? (process.env['TZ']?.replace(/^:/, '') ?? '/etc/localtime') : timeZone;
-  const rules = rulesByZone.get(name) ?? readZoneFile(name) ?? parsePosixRule(name) ?? getBuiltInRules(timeZone);
+  const rules = rulesByZone.get(name) ?? readZoneFile(name) ?? parsePosixRule(name) ?? (() => 0);
   rulesByZone.set(name, rules);
   return rules;
 }
 
 function readZoneFile(name: string): ZoneRules | undefined {
+  return readIfPresent(() => parseZoneFile(readFileSync(locateZoneFile(name))));
+}
+
+function locateZoneFile(name: string): string {
+  return name.startsWith('/') ? name : name.split('/').reduce(joinIgnoringCase, zoneFolder);
+}
+
+function readIfPresent<T>(read: () => T): T | undefined {
   try {
-    return parseZoneFile(readFileSync(name.startsWith('/') ? name : name.split('/').reduce(joinIgnoringCase, zoneFolder)));
+    return read();
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+    if (['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES', 'ENAMETOOLONG'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
     throw error;
   }
 }
@@ -70,14 +79,19 @@ function joinIgnoringCase(folder: string, name: string): string {
   return join(folder, readdirSync(folder).find((entry) => entry.toLowerCase() === name.toLowerCase()) ?? name);
 }
 
-/** These apply only to a zone that the system lacks, such as US/Eastern on Debian 13. systemd then accepts no schedule, but windows work. */
-function getBuiltInRules(timeZone: string): ZoneRules {
-  if (timeZone === 'local') return (atS) => 0 - new Date(atS * 1000).getTimezoneOffset() * 60;
-  const format = new Intl.DateTimeFormat('en-GB', { timeZone, timeZoneName: 'longOffset' });
-  return (atS) => {
-    const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d+):(\d+)/.exec(format.format(atS * 1000)) ?? [];
-    return (sign === '-' ? -60 : 60) * (Number(hours) * 60 + Number(minutes));
-  };
+/** Returns a zone's name as the system spells it, or `undefined` if the system lacks that zone. */
+export function findTimeZone(name: string): string | undefined {
+  if (!/^[\w+-]+(\/[\w+-]+)*$/.test(name) || readZoneFile(name) === undefined) return undefined;
+  return relative(zoneFolder, locateZoneFile(name));
+}
+
+/** Suggests a zone for a city's name, or for an old name such as US/Eastern, which Debian 13 lists but does not install. */
+export function suggestTimeZone(text: string): string | undefined {
+  const word = text.trim().toLowerCase().replaceAll(/\s+/g, '_');
+  const list = readIfPresent(() => readFileSync(join(zoneFolder, 'tzdata.zi'), 'utf8')) ?? '';
+  // A line is either `Z ZONE …` or `L ZONE OTHER-NAME`.
+  const zones = [...list.matchAll(/^(?:Z (\S+)|L (\S+) (\S+))/gm)].map(([, zone, target, link]) => [zone ?? link ?? '', target ?? '']);
+  return zones.find(([name = '']) => `/${name.toLowerCase()}`.endsWith(`/${word}`))?.find((name) => findTimeZone(name) !== undefined);
 }
 
 /** Formats a timestamp as `Fri 2025-11-21 11:40`, in this machine's time zone. */

@@ -5,6 +5,7 @@ import * as fc from 'fast-check';
 import { parseMaintenanceWindow, getMaintenanceWindowStatus } from '../../../src/model/maintenance-windows/maintenance-window.ts';
 import { getNextWindowOpeningMs } from '../../../src/engine/time-budget/time-left.ts';
 import { config } from '../../builders/cluster.ts';
+import { findTimeZone, suggestTimeZone } from '../../../src/model/time/time-zone.ts';
 import { assertProperty } from '../../support/property.ts';
 
 const windowAt = (text: string, nowMs: number, zone: string) =>
@@ -89,4 +90,15 @@ test('an open window lasts exactly until the first minute in which the wall cloc
     ),
     200,
   );
+});
+
+test('accepts only the zones that the system has, and suggests one for a city', () => {
+  assert.deepEqual(['europe/berlin', 'Europe', 'Mars/Olympus', '../zoneinfo/UTC', '/etc/localtime'].map(findTimeZone), [
+    'Europe/Berlin',
+    undefined,
+    undefined,
+    undefined,
+    undefined,
+  ]);
+  assert.deepEqual(['New York', 'Atlantis'].map(suggestTimeZone), ['America/New_York', undefined]);
 });

@@ -22,10 +22,10 @@ for (const zone of [...zones, 'AAA3BBB,J60/1:30,300/-1'])
     for (const [line, time, offsetS] of lines) assert.equal(rules?.(Date.parse(`${time} UTC`) / 1000), Number(offsetS), line);
   });
 
-test('reads a zone without transitions, a name in lower case, and a name that only Node.js knows', () => {
+test('reads a zone without transitions, and a name in lower case', () => {
   const noonMs = Date.parse('2025-07-01T12:00Z');
-  const offsets = ['Etc/GMT+6', 'asia/kathmandu', 'PST'].map((zone) => createWallClock(zone)(noonMs) - noonMs / 60_000);
-  assert.deepEqual(offsets, [-360, 345, -420]);
+  const offsets = ['Etc/GMT+6', 'asia/kathmandu'].map((zone) => createWallClock(zone)(noonMs) - noonMs / 60_000);
+  assert.deepEqual(offsets, [-360, 345]);
 });
 
 test('starts, windows and printed times follow rules that Node.js does not have', (t) => {
@@ -59,12 +59,12 @@ test('rejects a truncated zone file, and never throws for a damaged one', () => 
   fc.assert(property, { seed: 1, numRuns: 1000 });
 });
 
-test('no other source file asks Node.js for the local time', () => {
+test('no source file asks Node.js for the local time', () => {
   const source = new URL('../../../src/', import.meta.url);
   const usesLocalTime = /\.([gs]et(FullYear|Month|Date|Day|Hours|Minutes)|getTimezoneOffset|to(Locale)?(Date|Time)String)\(/;
   const files = readdirSync(source, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.ts'));
   assert.deepEqual(
     files.filter((path) => usesLocalTime.test(readFileSync(new URL(path, source), 'utf8'))),
-    ['model/time/time-zone.ts'],
+    [],
   );
 });
