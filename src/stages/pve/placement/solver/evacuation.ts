@@ -2,7 +2,7 @@
  * Finds a target for each guest of one node, and the order of the moves. Greedy placement is tried first. If some guests do not fit,
  * guests on other nodes are moved to free up memory.
  */
-import TinyQueue from 'tinyqueue';
+import { createCheapestFirstQueue } from './cheapest-first.ts';
 import { TentativeGuestPlacement } from './tentative-placement.ts';
 import type { PackingStrategy, TargetNodeRanking } from '../target-ranking.ts';
 import {
@@ -111,7 +111,7 @@ function solveByRepacking(
   const others = problem.guests
     .flatMap((_, guest) => (state.nodeByGuest[guest] !== node && canGuestBeMovedToFreeMemory(guest, problem) ? [guest] : []))
     .sort((a, b) => getPlacementGuestMemoryBytes(a, problem) - getPlacementGuestMemoryBytes(b, problem) || a - b);
-  const queue = new TinyQueue<{ readonly choice: readonly number[]; readonly bytes: number }>([], (one, other) => one.bytes - other.bytes);
+  const queue = createCheapestFirstQueue<{ readonly choice: readonly number[]; readonly bytes: number }>(({ bytes }) => bytes);
   const costOf = (index: number) => getPlacementGuestMemoryBytes(others[index] ?? 0, problem);
   let remainingSteps = Math.min(maxStepsPerSearch, budget.steps);
   // Sets of guests to displace are tried in order of total memory. Each set leads to two more: one adds the next larger guest, and the

@@ -2,7 +2,7 @@
  * Searches all possible guest placements of a small cluster, starting with those that migrate the least memory. When the heuristics find no
  * solution, this search determines whether one exists.
  */
-import TinyQueue from 'tinyqueue';
+import { createCheapestFirstQueue } from './cheapest-first.ts';
 import {
   getPlacementGuestMemoryBytes,
   clonePlacementSolverState,
@@ -36,7 +36,7 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustivePlacem
   if (guests.some((_, guest) => !canGuestBeMovedToFreeMemory(guest, problem))) return { kind: 'too-many' };
   if (nodes.length ** guests.length > maxStates * 20) return { kind: 'too-many' };
   const home = guests.map(({ node }) => node).join(',');
-  const queue = new TinyQueue<SearchState>([], (one, other) => one.movedBytes - other.movedBytes);
+  const queue = createCheapestFirstQueue<SearchState>(({ movedBytes }) => movedBytes);
   const best = new Map<string, number>();
   const toKey = ({ nodeByGuest, patched }: PlacementSolverState) => `${nodeByGuest.join(',')}|${patched.map(Number).join('')}`;
   const enqueue = (state: SearchState) => {
