@@ -7,7 +7,6 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { inlineShippedRecipes } from '../src/model/recipes/shipped-recipes.mjs';
 import type { RunEvent } from '../src/model/run/event.ts';
-import { toStoredEvent } from '../src/model/stored-names.ts';
 import { buildSupportBundle } from '../src/report/bundle/bundle.ts';
 import { getJournalPath, parseJournal } from '../src/engine/journal/journal.ts';
 import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
@@ -121,7 +120,7 @@ export function buildJournalText(run: string, events: readonly RunEvent[], began
   let before = '';
   return [began, ...events]
     .map((event, seq) => {
-      const line = JSON.stringify({ v: 1, seq, at: beganAtMs + seq * 1_000, before, event: toStoredEvent(event) });
+      const line = JSON.stringify({ v: 1, seq, at: beganAtMs + seq * 1_000, before, event });
       before = createHash('sha256').update(line).digest('hex').slice(0, 32);
       return `${line}\n`;
     })

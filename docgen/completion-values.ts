@@ -130,7 +130,7 @@ _proxroll_packages() {
       /^  "/ { section = $2 }
       /^      "node"/ { node = $4 }
       /^        "/ { list = $2 }
-      section != "tracks" || list != "changes" || (wanted != "" && node != wanted) { next }
+      (section != "nodePlans" && section != "tracks") || list != "changes" || (wanted != "" && node != wanted) { next }
       /^            "name"/ { name = $4; sub(/:.*/, "", name); if (name ~ /^(proxmox|pve)-kernel-[0-9.]+-.*pve(-signed)?$/) print name }
       ${isNeverDowngradedInAwk} { next }
       /^            "from"/ { print name }'

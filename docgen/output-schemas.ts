@@ -82,8 +82,6 @@ const commandOutputs = {
   'web off': [webUiOutput],
   rehearse: [rehearsalOutput],
   demo: [runStatusOutput, notStartedOutput],
-  stop: [controlRequestOutput],
-  abandon: [...cancelledRun, notStartedOutput],
 } satisfies Readonly<Record<string, readonly JsonType<never>[]>>;
 
 export type JsonCommand = keyof typeof commandOutputs;

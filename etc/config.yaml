@@ -4,11 +4,6 @@
 # Check it with: proxroll config check
 # Numbers may have a unit (90m, 95%, 2 TiB), and a single value may be given instead of a list.
 
-# An older spelling of one entry under `schedules` that patches everything and is called `default`. It runs in
-# addition to the named schedules. Without both keys, the timer fires on Sunday at 04:00.
-# (list of texts)
-#schedule: []
-
 # When runs start, each schedule under a name that you choose, such as
 # `nightly: {schedule: daily 03:00, targets: type:ct}`. `schedule` gives one time or a list, such as
 # `sun 04:00`, `weekends 03:00` or `first sunday 04:00`. `targets` and `stages` limit the run, as they do for

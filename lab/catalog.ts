@@ -328,7 +328,7 @@ export const proofCatalog = {
   },
   calendar: {
     usage: 'DEB [--previous DEB]',
-    summary: 'a year on a moved clock: time zones, waiting starts and runs, a typo, an upgrade and a downgrade',
+    summary: 'a year on a moved clock: time zones, waiting starts and runs, a typo and an upgrade',
     variants: [
       ['trixie', '--nodes', '1'],
       ['bookworm', '--nodes', '1'],

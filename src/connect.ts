@@ -1,5 +1,6 @@
 /** Wires the real adapters together. This file is loaded only when a command works on the cluster. */
 import { existsSync } from 'node:fs';
+import { withUpgradedState } from './upgrade/state-files.ts';
 import { createClusterShell } from './adapters/shell/cluster-shell.ts';
 import { createFileStateStore } from './adapters/files/file-store.ts';
 import { createGuestShell } from './adapters/shell/guest-shell.ts';
@@ -102,7 +103,9 @@ export async function connect(
   const notifyStatus = createSystemdStatusReporter(systemd);
   // Child processes inherit the service's environment, but the watchdog only monitors the main process.
   if (process.env['WATCHDOG_PID'] === `${process.pid}`) startWatchdogPings(systemd, Number(process.env['WATCHDOG_USEC']) / 1000);
-  const store = createFileStateStore(stateFolder, (name) => log.error({ lock: name }, 'lost the lock on the state directory'));
+  const store = withUpgradedState(
+    createFileStateStore(stateFolder, (name) => log.error({ lock: name }, 'lost the lock on the state directory')),
+  );
   const http = createHttpClient((origin) => readTrustedCertFingerprint(keyFolder, origin));
   const runtime: Runtime = {
     ports: { shell, http, net: createNetworkProbeClient(random), clock, random, store },

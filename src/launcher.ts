@@ -37,7 +37,7 @@ else {
 }
 
 async function run(): Promise<void> {
-  const isPage = ['web', 'page'].includes(args[0] ?? '') && args[1] === 'serve';
+  const isPage = args[0] === 'web' && args[1] === 'serve';
   const flags = isPage || args.includes('--service') ? serviceFlags : args.includes('rehearse') ? rehearsalFlags : [];
   // V8 rejects cached code that was compiled with other flags, so these processes compile the source.
   if (flags.length > 0) {

@@ -1,6 +1,6 @@
 /** The entry point of the CLI. It connects the commands to the real adapters, the environment, the arguments and signals. */
 import { existsSync } from 'node:fs';
-import { appendFile, stat, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { readFileUpTo } from './adapters/files/bounded-file.ts';
@@ -10,7 +10,7 @@ import { createHttpClient } from './adapters/network/http-client.ts';
 import { readSecretFromCommand } from './adapters/process/secret-command.ts';
 import { createSystemClock } from './adapters/process/system-clock.ts';
 import { promptUser, createTerminalOutput } from './adapters/process/terminal.ts';
-import type { CliEnvironment } from './cli/interfaces.ts';
+import type { CliEnvironment, GlobalCliOptions } from './cli/interfaces.ts';
 import { Exit } from './cli/errors/exit-codes.ts';
 import { runCli } from './cli/program.ts';
 import { createNotificationReceiverSet, type NotificationReceiverSet } from './cli/actions/notifications/loaded-receivers.ts';
@@ -18,6 +18,7 @@ import { createNotRootError } from './cli/errors/errors.ts';
 import { loadConfigFile } from './config/load.ts';
 import { configSchema, type Config } from './config/schema.ts';
 import { readSecrets, findInlineSecrets } from './config/secrets.ts';
+import { defaultConfigFile } from './config/source.ts';
 import { requesterPath } from './engine/requests/requester.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import { GrowingRedactor } from './model/secrets/redact.ts';
@@ -32,7 +33,7 @@ declare const __PROXROLL_VERSION__: string | undefined;
 
 const stateFolder = '/var/lib/proxroll';
 const keyFolder = `${stateFolder}/ssh`;
-/** The size limit for configuration and secret files. It is large enough for the longest allowed configuration in any encoding. */
+/** The size limit for configuration and secret files. It is large enough for the longest allowed configuration. */
 const maxConfigBytes = 4 * 1024 ** 2;
 /** The size limit for other files that commands read. A saved plan or rehearsal of a very large cluster takes a few megabytes. */
 const maxNamedFileBytes = 64 * 1024 ** 2;
@@ -96,6 +97,7 @@ const environment: CliEnvironment = {
   writeText: (file, text) => writeFile(file, redactor.redact(text)),
   appendText: (file, text) => appendFile(file, text),
   writeBytes: (file, bytes) => writeFile(file, bytes, { mode: 0o600 }),
+  upgradeInstallation,
   page: {
     serve: async () => void (await import('./page-main.ts')),
     serveDemo: async (options) => {
@@ -135,6 +137,22 @@ process.stdout.write('', () => {
 
 async function readTextFile(file: string, maxBytes = maxConfigBytes): Promise<string> {
   return decodeTextFile(await readFileUpTo(file, maxBytes));
+}
+
+/** A file that was given with `-c` is only converted as it is read. */
+async function upgradeInstallation({ configFile }: GlobalCliOptions): Promise<readonly string[]> {
+  const [upgrade, { createFileStateStore }, { replaceOwnersFile }] = await Promise.all([
+    import('./upgrade/installation.ts'),
+    import('./adapters/files/file-store.ts'),
+    import('./adapters/files/owners-file.ts'),
+  ]);
+  const loaded = configFile === undefined ? await loadConfigFile(undefined, readTextFile) : {};
+  const converted = 'convertedText' in loaded ? String(loaded.convertedText) : undefined;
+  const config =
+    converted === undefined
+      ? undefined
+      : { text: await readFile(defaultConfigFile, 'utf8'), replace: () => replaceOwnersFile(defaultConfigFile, converted) };
+  return upgrade.upgradeInstallation({ store: createFileStateStore(stateFolder), clock }, config);
 }
 
 /** Reads the receivers' secrets. The mail library is loaded only when the first mail is sent. */

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { withUpgradedState } from './upgrade/state-files.ts';
 import { createFileStateStore } from './adapters/files/file-store.ts';
 import { requestOverUnixSocket } from './adapters/network/line-socket.ts';
 import { createHttpClient } from './adapters/network/http-client.ts';
@@ -39,7 +40,7 @@ const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${certificateFolder}/${name}`, 'utf8')));
 if (key === undefined || cert === undefined) throw new Error('there is no certificate');
 const requestHandler = createWebUiRequestHandler({
-  store: createFileStateStore(stateFolder),
+  store: withUpgradedState(createFileStateStore(stateFolder)),
   http: createHttpClient(),
   clock,
   secret: createHash('sha256').update(key).digest('hex'),

@@ -25,7 +25,7 @@ export async function installProxroll(cluster: LabCluster, plan: InstallOptions,
   const config = [
     ...(plan.sshUser === undefined ? [] : [`ssh_user: ${plan.sshUser}`]),
     // A single node has no other node to move its guests to.
-    ...(cluster.nodes.length === 1 ? ['guests:', '  default: shutdown'] : []),
+    ...(cluster.nodes.length === 1 ? ['guests:', '  policy: { all: shutdown }'] : []),
   ];
   if (config.length > 0) await writeFile(join(ownNode.host.root, 'etc/proxroll/config.yaml'), `${config.join('\n')}\n`);
   if (plan.sshUser !== undefined) await createSshUser(cluster, plan.sshUser);

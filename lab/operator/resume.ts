@@ -5,16 +5,21 @@ import { waitForServiceEnd } from './service.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 import type { CommandOutcome } from '../command.ts';
 
-const pauseSchema = z.object({ code: z.string(), what: z.string(), seen: z.string(), next: z.string(), step: z.string().optional() });
+const pauseSchema = z.object({
+  code: z.string(),
+  headline: z.string(),
+  evidence: z.string(),
+  advice: z.string(),
+  step: z.string().optional(),
+});
 
 const statusSchema = z.object({
   phase: z.string(),
   run: z.string().optional(),
-  carried: z.boolean().optional(),
   paused: pauseSchema.optional(),
-  loans: z.array(z.object({ kind: z.string(), what: z.string(), byHand: z.string() })).default([]),
+  temporaryChanges: z.array(z.object({ kind: z.string(), description: z.string() })).default([]),
   problems: z.array(z.object({ vmid: z.number().optional(), kind: z.string(), sinceMs: z.number() })).default([]),
-  nodes: z.array(z.object({ node: z.string(), status: z.string() })).default([]),
+  nodes: z.array(z.object({ machine: z.string(), outcome: z.string() })).default([]),
 });
 
 export type ReportedPause = z.infer<typeof pauseSchema>;
@@ -73,8 +78,8 @@ export async function resumeAndAcceptSuspectKernel(cluster: LabCluster): Promise
   const { phase } = await waitForServiceEnd(cluster);
   await runAsOperator(cluster, 'proxroll status');
   const { paused } = await readProxrollStatus(cluster);
-  const [option] = /--accept [\w-]+\/failed-kernel\/[\w.-]+/.exec(paused?.next ?? '') ?? [];
-  if (option === undefined) throw new Error(`the run did not pause for the suspect kernel: ${paused?.what ?? `it is ${phase}`}`);
+  const [option] = /--accept [\w-]+\/failed-kernel\/[\w.-]+/.exec(paused?.advice ?? '') ?? [];
+  if (option === undefined) throw new Error(`the run did not pause for the suspect kernel: ${paused?.headline ?? `it is ${phase}`}`);
   await runAsOperator(cluster, `proxroll resume ${option}`);
 }
 
@@ -88,9 +93,9 @@ export function skipRepair(): Promise<void> {
  *
  * @throws Error if the pause suggests no command.
  */
-export async function runSuggestedRepair(cluster: LabCluster, { next }: ReportedPause): Promise<void> {
-  const [, node, command] = /(?:^|, then )on (\S+): (.+?)(?:; the full log is [^;]+)?; then: proxroll resume$/.exec(next) ?? [];
-  if (node === undefined || command === undefined) throw new Error(`this pause names no command to type: ${next}`);
+export async function runSuggestedRepair(cluster: LabCluster, { advice }: ReportedPause): Promise<void> {
+  const [, node, command] = /(?:^|, then )on (\S+): (.+?)(?:; the full log is [^;]+)?; then: proxroll resume$/.exec(advice) ?? [];
+  if (node === undefined || command === undefined) throw new Error(`this pause names no command to type: ${advice}`);
   // There is no person to answer apt's question, so "yes" is piped in.
   await captureAsOperator(cluster, `yes | (export DEBIAN_FRONTEND=noninteractive; ${command})`, node);
 }

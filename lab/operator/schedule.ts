@@ -16,7 +16,7 @@ const saveConfig = (text: string) => `printf "${text}\\n" >${configFile}.new; mv
 const awaitNextMinute = 'sleep $((61 - $(date +%-S)))';
 
 /** Schedules the first full minute that is at least half a minute away, which leaves a busy machine enough time to apply it. */
-const saveNearTime = `due=$(( ($(date +%s) + 90) / 60 * 60 )); ${saveConfig('schedule: daily $(date -d @$due +%H:%M)')}`;
+const saveNearTime = `due=$(( ($(date +%s) + 90) / 60 * 60 )); ${saveConfig('schedules.default.schedule: daily $(date -d @$due +%H:%M)')}`;
 const awaitNearTime = 'while [ $(date +%s) -le $due ]; do sleep 1; done';
 
 /** Waits for a service that the timer may have started, and counts the runs that have begun. */
@@ -35,13 +35,13 @@ export async function verifySchedule(cluster: LabCluster): Promise<readonly Verd
   const verdicts = [
     await verify(
       'the timer gets the configured schedule when it is turned on',
-      `${saveConfig('schedule: first saturday 03:30')}; systemctl enable --now proxroll.timer; ${showTimer}`,
+      `${saveConfig('schedules.default.schedule: first saturday 03:30')}; systemctl enable --now proxroll.timer; ${showTimer}`,
       /OnCalendar=Sat \*-\*-01\.\.07 03:30:00/,
       /Next scheduled run: Sat \d{4}-\d\d-0[1-7] 03:30/,
     ),
     await verify(
       'a new schedule takes effect when it is saved, and a time that has just passed starts no run',
-      `${awaitNextMinute}; ${saveConfig('schedule: daily $(date +%H:%M)')}; ${showTimer}
+      `${awaitNextMinute}; ${saveConfig('schedules.default.schedule: daily $(date +%H:%M)')}; ${showTimer}
 proxroll status --verbose | grep -q "$(date -d tomorrow +%F)" && echo tomorrow; ${showRuns}`,
       /ActiveState=active/,
       /^tomorrow$/m,
@@ -60,12 +60,12 @@ proxroll status --verbose | grep -q "$(date -d tomorrow +%F)" && echo tomorrow; 
     ),
     await verify(
       'a time that has passed since the timer last fired starts no run either',
-      `${awaitNextMinute}; ${saveConfig('schedule: daily $(date +%H:%M)')}; ${showTimer}; ${showRuns}`,
+      `${awaitNextMinute}; ${saveConfig('schedules.default.schedule: daily $(date +%H:%M)')}; ${showTimer}; ${showRuns}`,
       /^runs: 0$/m,
     ),
     await verify(
       'an invalid configuration leaves the timer as it is',
-      `echo 'schedule: sometimes' >${configFile}; ${showTimer}`,
+      `echo 'schedules.default.schedule: sometimes' >${configFile}; ${showTimer}`,
       /ActiveState=active/,
       /OnCalendar=\*-\*-\* /,
     ),
@@ -81,9 +81,9 @@ proxroll status --verbose | grep -q "$(date -d tomorrow +%F)" && echo tomorrow; 
       'an override of the timer takes precedence, and config check reports the conflict',
       `systemctl stop proxroll.timer; mkdir -p ${timerDropIns}
 printf '[Timer]\\nOnCalendar=\\nOnCalendar=Wed 02:00\\n' >${timerDropIns}/override.conf; systemctl daemon-reload
-${saveConfig('schedule: sat 04:00\\nwindows: [sat 04:00-08:00]')}; systemctl start proxroll.timer; ${showTimer}; proxroll config check`,
+${saveConfig('schedules.default.schedule: sat 04:00\\nwindows: [sat 04:00-08:00]')}; systemctl start proxroll.timer; ${showTimer}; proxroll config check`,
       /Next scheduled run: Wed/,
-      /schedule: the timer does not follow the schedule, because \S+override\.conf/,
+      /schedules: the timer does not follow the schedule, because \S+override\.conf/,
       /windows: the timer can never start a run.*Wed \*-\*-\* 02:00:00/,
     ),
   ];

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pollUntil } from '../hosts/ssh.ts';
 import type { LabNode } from '../cluster/lab-cluster.ts';
 import type { JournalEntry, RunEvent } from '../../src/model/run/event.ts';
-import { fromStoredEvent } from '../../src/model/stored-names.ts';
+import { fromStoredEvent } from '../../src/upgrade/field-names.ts';
 import { isRunId } from '../../src/engine/stored-runs/counter.ts';
 
 export interface RunJournalLines {

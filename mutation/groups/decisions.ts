@@ -38,7 +38,6 @@ export const decisionsGroup: AreaGroup = {
     'src/engine/waiting/',
     'src/gates/',
     'src/model/packages/library-renames.ts',
-    'src/model/plan/legacy-node-plans.ts',
     'src/model/plan/machine-steps.ts',
     'src/model/plan/plan-digest.ts',
     'src/model/plan/step-disruption.ts',

@@ -208,7 +208,7 @@ function describeOperatorAction(action: OperatorAction): string {
     case 'pauses-after-node':
       return 'a person: proxroll pause --after-node';
     case 'stops':
-      return 'a person: proxroll stop';
+      return 'a person: proxroll cancel';
     case 'resumes':
       return 'a person: proxroll resume';
     case 'accepts':

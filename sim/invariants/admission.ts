@@ -2,9 +2,9 @@
  * Checks that nothing changes before the run is admitted. The approved and the executed plan are compared field by field,
  * independently of the product's digest.
  */
+import type { RunEvent } from '../../src/model/run/event.ts';
 import { clusterHoldPath, isHoldActive } from '../../src/model/holds-and-freezes/holds-and-freezes.ts';
 import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
-import { fromStoredEvent } from '../../src/model/stored-names.ts';
 import { findUnapprovedChange } from './approved-plan.ts';
 import { findDroppedProtection } from './approved-protections.ts';
 import { findOmittedApprovedVersion } from './approved-versions.ts';
@@ -55,7 +55,7 @@ function findPlanOnDisk(journalText: string): Plan | undefined {
     .split('\n')
     .filter((text) => text.includes('"type":"plan.made"') && text.endsWith('}'))
     .at(-1);
-  const event = line === undefined ? undefined : fromStoredEvent((JSON.parse(line) as { readonly event: unknown }).event);
+  const event = line === undefined ? undefined : (JSON.parse(line) as { readonly event: RunEvent }).event;
   return event?.type === 'plan.made' ? event.plan : undefined;
 }
 

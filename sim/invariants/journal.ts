@@ -5,7 +5,6 @@
 import { simulatedProxyManagerAccount } from '../services/proxy-manager.ts';
 import { isHaRebalanceEnabled } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import { describeTemporaryChange, getTemporaryChangeId, type TemporaryChange } from '../../src/model/run/temporary-change.ts';
-import { toStoredEvent } from '../../src/model/stored-names.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
@@ -44,7 +43,7 @@ function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefin
     .lastIndexOf(true);
   for (const { by, run, event } of journal.slice(Math.max(0, begins))) {
     if (by !== onDisk.by) continue;
-    const text = JSON.stringify(toStoredEvent(event));
+    const text = JSON.stringify(event);
     const found = onDisk.text.indexOf(text, offsets.get(run) ?? 0);
     if (found < 0) return `${event.type} was logged, but is missing from the journal on disk`;
     offsets.set(run, found + text.length);

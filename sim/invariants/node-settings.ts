@@ -10,8 +10,6 @@ interface OwnSettings {
 
 interface WrittenConfig extends Pick<OwnSettings, 'reboot' | 'upgrade'> {
   readonly nodes?: Readonly<Record<string, OwnSettings>>;
-  readonly excluded_nodes?: readonly string[];
-  readonly never_migrate_to?: readonly string[];
 }
 
 interface WrittenNodeSettings {
@@ -36,8 +34,8 @@ export function readNodeSettings(
     reboot: own.reboot ?? written.reboot ?? 'when-needed',
     upgrade: own.upgrade ?? written.upgrade ?? 'full',
     holdsBackReboot: own.reboot === 'never',
-    isExcluded: own.patch === false || written.excluded_nodes?.includes(node) === true,
-    receivesGuests: own.receive_guests !== false && written.never_migrate_to?.includes(node) !== true,
+    isExcluded: own.patch === false,
+    receivesGuests: own.receive_guests !== false,
   };
 }
 

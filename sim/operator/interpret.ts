@@ -1,5 +1,5 @@
 /** Turns printed advice into the actions that each of its options asks for. */
-import { findCommandSpans } from '../../src/compat/find-commands.ts';
+import { findCommandSpans } from '../../src/upgrade/advice/find-commands.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { joinActions, type AdviceAction, type AdviceActions, type Situation } from './action.ts';
 import { splitIntoChoices } from './advice.ts';

@@ -2,6 +2,7 @@
  * The logic of `proxroll rehearse`: it builds a simulated world from the real cluster or a scenario file, runs on it and
  * returns the report.
  */
+import { convertConfigValue } from '../../src/upgrade/config-text.ts';
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
@@ -142,7 +143,7 @@ function listAssumptionsAboutMachines({ machines = [] }: Plan): readonly string[
  * @throws ScenarioFileError with the file, line and key of each problem.
  */
 export async function prepareScenarioRehearsal(text: string, file: string, seed: number | undefined): Promise<RehearsalSetup> {
-  const scenario = parseScenario(text, file);
+  const scenario = parseScenario(text, file, convertConfigValue);
   const written = configSchema.parse(scenario.config);
   const config = applyRunSchedule(written, findSchedule(written, scenario.schedule ?? '')?.settings);
   const { cluster, findings, plan } = await planSimulatedCluster(scenario, config);

@@ -149,9 +149,10 @@ export const scenarioSchema = z.strictObject({
 /**
  * Parses and validates the text of a scenario file.
  *
+ * @param convertConfig - Prepares the configuration of a file that a user has saved.
  * @throws ScenarioFileError with the file, line and key of each problem.
  */
-export function parseScenario(text: string, file: string): Scenario {
+export function parseScenario(text: string, file: string, convertConfig = (config: unknown): unknown => config): Scenario {
   const { said: fields, lineOf } = parseYamlWithLines(text, file, scenarioSchema);
   const {
     intent,
@@ -177,7 +178,7 @@ export function parseScenario(text: string, file: string): Scenario {
   const spec = applyWorldOverrides(keepUpdatesOnDueNodes(presetWorlds[world] ?? { nodes: {} }, due), diff);
   const ownNode = own ?? Object.keys(spec.nodes)[0] ?? '';
   if (spec.nodes[ownNode] === undefined) throw new ScenarioFileError(`${file}: own-node: ${world} has no node ${ownNode}`);
-  const config = coerceConfigValues(written) as Scenario['config'];
+  const config = coerceConfigValues(convertConfig(written)) as Scenario['config'];
   const problems = [
     ...listUnknownNames(spec, [...only, ...(due ?? []), ...(drain === undefined ? [] : [drain])], actionEntries, expect).map(
       (problem) => `${file}: ${problem}`,

@@ -115,9 +115,9 @@ export class ScheduleTimer {
   #listStartMinutes(): ReadonlyMap<string, ReadonlySet<number>> {
     const config = this.#options.getConfig();
     if (this.#listed !== undefined && this.#listed.config === config) return this.#listed.minutes;
-    const { schedule, schedules } = configSchema.parse(config);
+    const { schedules } = configSchema.parse(config);
     const nowMs = this.#options.world.timers.now();
-    const entries = Object.entries({ default: { schedule }, ...schedules }).map(
+    const entries = Object.entries({ default: { schedule: [] }, ...schedules }).map(
       ([name, entry]) => [name, new Set(parseSchedule(entry.schedule).flatMap((start) => listWallClockStarts(start, nowMs)))] as const,
     );
     this.#appliedAtMs = nowMs + this.#options.agent.clockAheadMs;

@@ -123,6 +123,8 @@ export interface CliEnvironment {
   writeText(file: string, text: string): Promise<void>;
   /** Appends to a text file, creating it if necessary. Rejects with a Node.js system error if that fails. */
   appendText(file: string, text: string): Promise<void>;
+  /** Converts the files that an upgrade of proxroll has left, and returns their names. */
+  upgradeInstallation?(globals: GlobalCliOptions): Promise<readonly string[]>;
   /** Writes a binary file that only its owner can read. Rejects with a Node.js system error if that fails. */
   writeBytes(file: string, bytes: Uint8Array): Promise<void>;
   /** Hooks for the two web UI processes: the web server, and the root helper that performs the requested actions. */

@@ -13,7 +13,7 @@ import type { CliSession } from './session.ts';
 
 /**
  * Checks whether a run with this plan would be allowed to start. If a plan digest was requested, the saved plan with that digest is loaded
- * too, because a plan saved by an earlier release has to be compared by its content instead of its digest.
+ * too, because it says which restarts were shown.
  */
 export async function predictWhetherRunMayStart(
   session: CliSession,

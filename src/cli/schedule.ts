@@ -1,4 +1,4 @@
-/** Shows and checks when the timer starts runs, and passes the `schedule` setting on to systemd. */
+/** Shows and checks when the timer starts runs, and passes the schedules on to systemd. */
 import {
   listConfiguredTimes,
   findScheduleWindowIssues,
@@ -22,13 +22,12 @@ import { capitalizeSentence, wrapText } from '../report/terminal/text-layout.ts'
 import { formatWeekdayDateTime } from '../report/terminal/time-format.ts';
 import { CommandRefusedError } from './errors/errors.ts';
 import type { CliSession } from './session.ts';
-import { hasNamedSchedules, listSchedules } from '../config/schedules.ts';
+import { hasNamedSchedules, hasSchedule, listSchedules } from '../config/schedules.ts';
 import { findNextStartMs } from '../model/schedules/schedule-times.ts';
 import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { formatNextRunNote } from '../report/status/schedules.ts';
 import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
 import { describeScheduleHold, formatScheduleRelease, listOpenHolds } from '../model/holds-and-freezes/schedule-hold.ts';
-import { defaultScheduleName } from '../model/schedules/run-schedule.ts';
 
 export function describeTimerOff(command: RichText): RichText {
   return rich`The timer is off. To turn it on, run: ${command}`;
@@ -126,7 +125,7 @@ export async function findScheduleIssues(session: CliSession, config: Config): P
   const issues = [...(await findStartTimeIssues(session, config, nowMs)), ...(timer === undefined ? [] : findTimerIssues(config, timer))];
   if (timer?.isActive === true) issues.push(...(await listHoldIssues(session, nowMs)));
   if (result?.known === false)
-    issues.push({ severity: 'note', key: 'schedule', headline: `the timer could not be checked: ${result.why}` });
+    issues.push({ severity: 'note', key: 'schedules', headline: `the timer could not be checked: ${result.why}` });
   if (timer !== undefined && isTimerOverridden(timer)) {
     const systemd = await session.environment.openTimer?.();
     const startsMs = await Promise.all(timer.calendars.map(async (calendar) => (await systemd?.listStarts(calendar)) ?? []));
@@ -141,7 +140,7 @@ async function listHoldIssues(session: CliSession, nowMs: number): Promise<reado
     return statuses.flatMap(({ name, holds = [] }) =>
       listOpenHolds(holds, nowMs).map((hold): ScheduleIssue => ({
         severity: 'note',
-        key: name === defaultScheduleName ? 'schedule' : `schedules.${name}`,
+        key: `schedules.${name}`,
         headline: rich`${describeScheduleHold(name, hold, nowMs)}; ${formatScheduleRelease(name, [hold])}`,
       })),
     );
@@ -155,9 +154,9 @@ async function listHoldIssues(session: CliSession, nowMs: number): Promise<reado
 /** Each schedule is compared with its own windows. */
 async function findStartTimeIssues(session: CliSession, config: Config, nowMs: number): Promise<readonly ScheduleIssue[]> {
   const issues: ScheduleIssue[] = [];
-  for (const { settings, config: own } of listSchedules(config))
-    for (const issue of [...findScheduleWindowIssues(own, nowMs), ...(await compareStartsWithSystemd(session, own, nowMs))])
-      if (issue.key === 'schedule' && settings !== undefined) issues.push({ ...issue, key: `schedules.${settings.name}.schedule` });
+  for (const { name, times, config: own } of hasSchedule(config) ? listSchedules(config) : [])
+    for (const issue of [...findScheduleWindowIssues(times, own, nowMs), ...(await compareStartsWithSystemd(session, times, own, nowMs))])
+      if (issue.key === 'schedule') issues.push({ ...issue, key: `schedules.${name}.schedule` });
       else if (!issues.some(({ key, headline }) => key === issue.key && headline === issue.headline)) issues.push(issue);
   return issues;
 }
@@ -165,10 +164,11 @@ async function findStartTimeIssues(session: CliSession, config: Config, nowMs: n
 /** systemd is asked even about a file that the timer does not use, so that a new configuration can be checked before it is installed. */
 async function compareStartsWithSystemd(
   session: CliSession,
-  { schedule, time_zone }: Config,
+  times: readonly string[],
+  { time_zone }: Config,
   nowMs: number,
 ): Promise<readonly ScheduleIssue[]> {
-  const starts = parseSchedule(schedule);
+  const starts = parseSchedule(times);
   const systemd = starts.length === 0 ? undefined : await session.environment.openTimer?.();
   const systemdStartsMs: (readonly number[])[] = [];
   const failures: ScheduleIssue[] = [];

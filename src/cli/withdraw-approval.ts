@@ -12,14 +12,13 @@ export interface ApprovalWithdrawal {
   readonly usedByRun?: string;
 }
 
-/** Without a name, no approval is left, so that a script of an earlier release still stops every run that needs one. */
+/** Without a name, no approval is left. */
 export async function withdrawApproval(actions: CliActions, schedule: string | undefined): Promise<ApprovalWithdrawal> {
   const withdrawn = await actions.withdrawApprovals(schedule);
   const approvedRun = (await actions.readRuns())
     .flatMap((run) => (run.kind === 'read' && !isRunOver(run.state) ? run.state : []))
     .filter((state) => schedule === undefined || getScheduleName(state) === schedule)
-    // The journals of 0.5.0 and earlier have only the digest of the timer's approval.
-    .find(({ approval, trigger, approved }) => approval !== undefined || (trigger === 'timer' && approved !== undefined));
+    .find(({ approval }) => approval !== undefined);
   return { withdrawn, ...omitUndefined({ usedByRun: approvedRun?.run }) };
 }
 

@@ -1,5 +1,4 @@
 /** Finds schedules that do the same work twice. */
-import { defaultScheduleName } from '../model/schedules/run-schedule.ts';
 import { listStartsMs } from '../model/schedules/schedule-times.ts';
 import type { ScheduleIssue } from './schedule-checks.ts';
 import { listSchedules, type Schedule } from './schedules.ts';
@@ -8,21 +7,12 @@ import type { Config } from './schema.ts';
 /** This is long enough for any two monthly times to meet, if they ever do. */
 const comparedMs = 366 * 86_400_000;
 
-/**
- * Two named schedules with the same work may have different days for the sake of their windows, so they count only if they start together.
- * The top-level `schedule` counts at any time, because it was probably meant to move the named one.
- */
+/** Two schedules with the same work may have different days for the sake of their windows, so they count only if they start together. */
 export function findDuplicateSchedules(config: Config): readonly ScheduleIssue[] {
   const schedules = listSchedules(config);
   return schedules.flatMap((first, index) =>
     schedules.slice(index + 1).flatMap((second): ScheduleIssue | readonly ScheduleIssue[] => {
       if (getWorkKey(first) !== getWorkKey(second)) return [];
-      if (first.name === defaultScheduleName)
-        return {
-          severity: 'note',
-          key: 'schedule',
-          headline: `this adds a second run of everything beside schedule ${second.name}. Remove this line, and set the times under schedules.${second.name}`,
-        };
       const headline = `it does the same as schedule ${first.name}, and starts at the same time. Remove one of them`;
       return startTogether(first, second) ? { severity: 'note', key: `schedules.${second.name}`, headline } : [];
     }),

@@ -100,12 +100,11 @@ function formatReceivers(receivers: Config['receivers']): string {
  * lines if every setting has its default.
  */
 export function summarizeConfig(config: Config): readonly string[] {
-  const { schedule, windows, time_zone, guests, certificates, exporters, receivers } = config;
+  const { windows, time_zone, guests, certificates, exporters, receivers } = config;
   const defaults = configSchema.parse({});
   const others = listChangedSettings({
     ...config,
     ...{
-      schedule: [],
       schedules: {},
       windows: [],
       time_zone: defaults.time_zone,
@@ -122,11 +121,10 @@ export function summarizeConfig(config: Config): readonly string[] {
   const devices = listUnifiControllers(config).flatMap(([, controller]) => Object.values(controller.devices));
   const zone = time_zone === 'local' ? 'local time' : time_zone;
   return [
-    ...(schedule.length === 0 ? [] : [`Runs start: ${parseSchedule(schedule).map(formatScheduledStart).join('; ')}, ${zone}`]),
-    ...((schedule.length > 0 || Object.keys(config.schedules).length > 0) && windows.length === 0
+    ...(Object.keys(config.schedules).length > 0 && windows.length === 0
       ? []
       : [`When: ${windows.length === 0 ? 'any time' : `${windows.map(formatMaintenanceWindow).join('; ')}, ${zone}`}`]),
-    ...summarizeNamedSchedules(config, zone),
+    ...summarizeSchedules(config, zone),
     ...summarizeNodes(config),
     `Guests of a node that reboots: ${formatTruncatedList(listPolicies(guests))}`,
     ...summarizeGuestPatching({ guests }),
@@ -139,7 +137,7 @@ export function summarizeConfig(config: Config): readonly string[] {
   ];
 }
 
-function summarizeNamedSchedules({ schedules }: Config, zone: string): readonly string[] {
+function summarizeSchedules({ schedules }: Config, zone: string): readonly string[] {
   return Object.entries(schedules).map(([name, { schedule, ...settings }]) => {
     const times = parseSchedule(schedule).map(formatScheduledStart).join('; ');
     return `Schedule ${name} starts: ${times}, ${zone}${Object.keys(settings).length === 0 ? '' : `, with ${formatInlineYaml(settings)}`}`;

@@ -1,4 +1,4 @@
-/** Compares the `schedule` setting with what the systemd timer really does, and both of them with the maintenance windows. */
+/** Compares the schedules with what the systemd timer really does, and both of them with the maintenance windows. */
 import { isWindowOpenAt, parseMaintenanceWindow } from '../model/maintenance-windows/maintenance-window.ts';
 import {
   formatScheduledStart,
@@ -13,7 +13,7 @@ import { listStartsMs } from '../model/schedules/schedule-times.ts';
 import { packagedTime } from './schedules.ts';
 import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
 
-export type ScheduleConfig = Pick<Config, 'schedule' | 'windows' | 'time_zone'> & Partial<Pick<Config, 'schedules'>>;
+export type ScheduleConfig = Pick<Config, 'schedules' | 'windows' | 'time_zone'>;
 
 export interface ScheduleIssue {
   /** An `error` means that runs do not start when the administrator expects them to. */
@@ -32,8 +32,8 @@ export const enableTimerCommand = cmd`proxroll setup`;
 const revertTimerCommand = rich`${cmd`systemctl stop proxroll.timer`}; ${cmd`systemctl revert proxroll.timer`}; ${cmd`systemctl start proxroll.timer`}`;
 
 /** Lists the times of all schedules, because one timer fires for them all. The list is empty if the packaged time applies. */
-export function listConfiguredTimes({ schedule, schedules = {} }: ScheduleConfig): readonly string[] {
-  return [...schedule, ...Object.values(schedules).flatMap((entry) => entry.schedule)];
+export function listConfiguredTimes({ schedules }: ScheduleConfig): readonly string[] {
+  return Object.values(schedules).flatMap((entry) => entry.schedule);
 }
 
 export function getConfiguredCalendars(config: ScheduleConfig): readonly string[] {
@@ -57,7 +57,7 @@ function haveSameItems(first: readonly string[], second: readonly string[]): boo
   return first.every((item) => second.includes(item)) && second.every((item) => first.includes(item));
 }
 
-/** Lists the reasons why the timer does not follow the `schedule` setting. */
+/** Lists the reasons why the timer does not follow the schedules. */
 export function findTimerIssues(config: ScheduleConfig, timer: TimerState): readonly ScheduleIssue[] {
   const issues: Omit<ScheduleIssue, 'key'>[] = [];
   const hasTimes = listConfiguredTimes(config).length > 0;
@@ -74,16 +74,16 @@ export function findTimerIssues(config: ScheduleConfig, timer: TimerState): read
     });
   if (!timer.isActive && hasTimes)
     issues.push({ severity: 'note', headline: rich`the timer is off, so no run is scheduled; to turn it on: ${enableTimerCommand}` });
-  return issues.map((issue) => ({ ...issue, key: hasTimes && config.schedule.length === 0 ? 'schedules' : 'schedule' }));
+  return issues.map((issue) => ({ ...issue, key: 'schedules' }));
 }
 
 function formatTimerTriggers({ calendars, hasIntervals }: TimerState): string {
   return [...calendars, ...(hasIntervals ? ['an interval'] : [])].join('; ') || 'no start time';
 }
 
-/** Reports entries of the `schedule` setting that would start a run while no maintenance window is open. */
-export function findScheduleWindowIssues(config: ScheduleConfig, nowMs: number): readonly ScheduleIssue[] {
-  const starts = parseSchedule(config.schedule);
+/** Reports the times of a schedule that would start a run while no maintenance window is open. */
+export function findScheduleWindowIssues(times: readonly string[], config: ScheduleConfig, nowMs: number): readonly ScheduleIssue[] {
+  const starts = parseSchedule(times);
   const overlaps = starts.map((start) => compareWithWindows(listWallClockStarts(start, nowMs), config));
   const names = starts
     .filter((_, index) => overlaps[index] !== 'all')
@@ -98,7 +98,7 @@ export function findScheduleWindowIssues(config: ScheduleConfig, nowMs: number):
 }
 
 /**
- * Reports a timer that never fires in a maintenance window. Use this if the `schedule` setting does not determine the timer's times.
+ * Reports a timer that never fires in a maintenance window. Use this if no schedule determines the timer's times.
  *
  * @param timer - The timer, or `undefined` if this machine has none.
  * @param startsMs - The times at which the timer will fire.

@@ -21,26 +21,28 @@ export interface Schedule {
 export const packagedTime = 'sun 04:00';
 
 export function hasNamedSchedules({ schedules }: Pick<Config, 'schedules'>): boolean {
-  return Object.keys(schedules).length > 0;
+  return Object.keys(schedules).some((name) => name !== defaultScheduleName);
 }
 
 /** The packaged time of the timer does not count, because nobody has chosen it. */
-export function hasSchedule(config: Pick<Config, 'schedule' | 'schedules'>): boolean {
-  return config.schedule.length > 0 || hasNamedSchedules(config);
+export function hasSchedule({ schedules }: Pick<Config, 'schedules'>): boolean {
+  return Object.keys(schedules).length > 0;
 }
 
-/**
- * Lists the schedules in the order in which they run if they coincide. The default schedule comes first. It is left out if there are named
- * schedules and the top-level `schedule` is not set.
- */
+/** Lists the schedules in the order in which they run if they coincide. The default schedule comes first. */
 export function listSchedules(config: Config): readonly Schedule[] {
-  const named = Object.entries(config.schedules).map(([name, { schedule: times, announce_runs, ...overrides }]): Schedule => {
+  if (!hasSchedule(config)) return [{ name: defaultScheduleName, times: [packagedTime], config }];
+  const { [defaultScheduleName]: unnamed, ...others } = config.schedules;
+  const named = Object.entries(others).map(([name, { schedule: times, announce_runs, ...overrides }]): Schedule => {
     const settings = { name, ...omitUndefined(overrides) };
-    const own = { ...applyRunSchedule(config, settings), schedule: times, announce_runs: announce_runs ?? config.announce_runs };
-    return { name, times, settings, config: own };
+    return {
+      name,
+      times,
+      settings,
+      config: { ...applyRunSchedule(config, settings), announce_runs: announce_runs ?? config.announce_runs },
+    };
   });
-  if (named.length > 0 && config.schedule.length === 0) return named;
-  return [{ name: defaultScheduleName, times: config.schedule.length === 0 ? [packagedTime] : config.schedule, config }, ...named];
+  return unnamed === undefined ? named : [{ name: defaultScheduleName, times: unnamed.schedule, config }, ...named];
 }
 
 /** Returns the name of the schedule whose settings have been applied to this configuration. */

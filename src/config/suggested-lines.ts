@@ -12,7 +12,7 @@ const suggestedEntryPattern = /\bsnapshot: [\w-]+, backup: \S+ \}/;
 
 /**
  * Returns true if setup may have chosen the backup storage in this line: the line follows one of its headings, has its form, and is about a
- * guest that it has recorded. Release 0.8.0 recorded none.
+ * guest that it has recorded. Without any record, the heading decides.
  *
  * @param lineNumber - The first line is 1.
  */

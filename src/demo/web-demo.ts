@@ -52,7 +52,7 @@ export async function startWebDemo({ seed, speed, version, clock, onError }: Web
   let pendingActions = 0;
   const sendAction = async (request: WebUiActionRequest) => {
     pendingActions++;
-    const output = await node.runCommand(['page', 'act'], {
+    const output = await node.runCommand(['web', 'act'], {
       readLine: () => Promise.resolve(JSON.stringify(request)),
       login: (ticket, from, listResources) => verifyLogin({ http: demoProxmoxApi, clock: pageClock }, ticket, from, listResources),
     });

@@ -66,7 +66,7 @@ function omitDuplicateFixes(fixes: readonly CveFix[]): readonly CveFix[] {
   return fixes.filter((fix, index) => keys.indexOf(getFixKey(fix)) === index);
 }
 
-/** Tracks the fixes that only the inventory knows: those that were kept back, those of a renamed guest, and those that 0.4.0 recorded. */
+/** Tracks the fixes that only the inventory knows: those that were kept back, and those of a renamed guest. */
 export function trackInventoryFixes(title: string, { cveFixes, fixHistory, reading }: InventoryRow, store: Ports['store']): Promise<void> {
   const binaries = cveFixes.flatMap((fix) => (fix.state === 'installed' && fix.isKernel !== true ? (fix.binaries ?? []) : []));
   return trackSecurityFixes(store, title, [

@@ -7,7 +7,7 @@ export function describeHaMove({ title, from, to = from }: Pick<HaAction, 'title
 }
 
 /**
- * Describes the moves that have no event of their own, as in journals up to 0.5.0.
+ * Describes the moves that have no event of their own.
  *
  * @param state - The run's state after this event was applied.
  */

@@ -27,7 +27,7 @@ import type { Runtime } from '../engine/context/runtime.ts';
 import { findUnverifiedDrainedNode } from '../engine/journal/drained-node.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { MetricsHistory } from '../engine/stored-runs/metrics-history.ts';
-import { hasNamedSchedules, listSchedules } from '../config/schedules.ts';
+import { hasSchedule, listSchedules } from '../config/schedules.ts';
 import type { Config } from '../config/schema.ts';
 import { listUpgradingSchedules, resolveScheduleScope } from '../engine/schedules/schedule-scope.ts';
 import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
@@ -89,7 +89,7 @@ export function addSchedulesToMetricsHistory(
   config: Config,
   nowMs: number,
 ): MetricsHistory {
-  if (!hasNamedSchedules(config) && config.schedule.length === 0) return before;
+  if (!hasSchedule(config)) return before;
   const known = new Map(Object.entries(schedulesSinceMs ?? {}));
   return { ...before, schedulesSinceMs: Object.fromEntries(listSchedules(config).map(({ name }) => [name, known.get(name) ?? nowMs])) };
 }

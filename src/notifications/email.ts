@@ -60,7 +60,7 @@ export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, original
   };
 }
 
-/** A message that an earlier release has left in the outbox has no paragraphs. */
+/** Lays out a message that has no paragraphs. */
 function listBlocksOfFields({ text, facts }: NotificationMessage): readonly MailBlock[] {
   return [{ name: '', value: text }, ...facts]
     .filter(({ value }) => value !== '')

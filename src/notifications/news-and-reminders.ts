@@ -33,8 +33,6 @@ const alertSchema = z.object({
   isTakenBack: z.literal(true).optional(),
   /** True if its end has been seen but not reported yet. If it returns meanwhile, that is news. */
   hasEnded: z.literal(true).optional(),
-  /** 0.7.0 did not set this, and used the text of a remark as its key. */
-  hasStableKey: z.literal(true).optional(),
   /** A receiver that accepts such a message also gets the reminders and the end. */
   alarm: z.object({ kind: z.enum(notificationKinds), severity: z.enum(notificationSeverities) }),
 });
@@ -93,7 +91,7 @@ export function compareAlerts(
   const known = new Map(before.alerts.filter(({ hasEnded }) => hasEnded !== true).map((alert) => [getAlertId(alert), alert]));
   const seen = new Map(current.filter((alert) => !dismissed.has(getAlertId(alert))).map((alert) => [getAlertId(alert), alert]));
   const unseen = before.alerts.filter((alert) => !seen.has(getAlertId(alert)) && !dismissed.has(getAlertId(alert)));
-  const begun = [...seen].flatMap(([id, alert]) => (known.has(id) || !isWatched(alert) || hasLegacyRemark(before, alert) ? [] : alert));
+  const begun = [...seen].flatMap(([id, alert]) => (known.has(id) || !isWatched(alert) ? [] : alert));
   const alerts = [
     ...unseen
       .filter((alert) => !covers(alert))
@@ -141,13 +139,6 @@ function getAlertId({ source, schedule = '', key }: Alert): string {
 
 function isWatched({ isUnwatched }: Alert): boolean {
   return isUnwatched !== true;
-}
-
-/** Migrates the remarks of 0.7.0, which have no field for their machine. The next result or notice of their schedule replaces them. */
-function hasLegacyRemark({ alerts }: AlertState, { source, schedule, subject, hasStableKey }: Alert): boolean {
-  if (hasStableKey !== true) return false;
-  const legacy = alerts.filter((old) => old.source === source && old.hasStableKey !== true && old.schedule === (schedule ?? old.schedule));
-  return legacy.some(({ key }) => (source === 'notice' ? key.includes(': ') : key.startsWith(`${subject}: `)));
 }
 
 function isLasting({ source }: Alert): boolean {

@@ -47,11 +47,3 @@ function isUndecided(row: InventoryRow): boolean {
 function isPatched(row: InventoryRow): boolean {
   return row.enrolled && row.exclusion === undefined && !isUnscheduled(row);
 }
-
-/** Takes the present guests with these VMIDs for the known ones. */
-export function migrateKnownVmids(
-  vmids: readonly number[] | undefined,
-  rows: readonly InventoryRow[] | undefined,
-): readonly KnownGuest[] | undefined {
-  return vmids && rows && findUnpatchedGuests(undefined, rows).knownGuests.filter(({ vmid }) => vmids.includes(vmid));
-}

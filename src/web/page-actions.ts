@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { copyNamePattern } from '../model/records/rollback-snapshots.ts';
 import { lastStartSchema } from '../engine/stored-runs/last-start.ts';
 import { maxRunReasonLength } from '../model/run/audit.ts';
-import { fromStored, webUiResultLayout } from '../model/stored-names.ts';
 import { approvalFactsSchema, scheduleFactsSchema, scheduleNameSchema } from './schedule-facts.ts';
 import { richTextSchema, restoreCommands } from '../model/text/command-ranges.ts';
 import { cmd, rich } from '../model/text/rich-text.ts';
@@ -145,7 +144,7 @@ export type WebUiActionResult = Readonly<z.infer<typeof resultSchema>>;
 
 export function parseWebUiActionResult(line: string): WebUiActionResult {
   try {
-    const parsed = resultSchema.safeParse(fromStored(restoreCommands(JSON.parse(line)), webUiResultLayout));
+    const parsed = resultSchema.safeParse(restoreCommands(JSON.parse(line)));
     if (parsed.success) return parsed.data;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;

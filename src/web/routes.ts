@@ -406,13 +406,12 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     return body === undefined ? undefined : buildHtmlResponse(200, addBackLink(body), { 'content-security-policy': policy });
   }
 
-  /** The report of an earlier release may quote whole commands and checks. */
   async function readStoredReport(run: string): Promise<string | undefined> {
     const html = await store.read(`runs/${run}/report.html`);
-    return html === undefined ? undefined : ((await readJournal(run))?.mask.maskHtml(html) ?? html);
+    return html === undefined ? undefined : ((await readJournal(run))?.upgrade.maskReport(html) ?? html);
   }
 
-  /** Renders the report from the journal, for a run that is still active or that an older release left without an HTML report. */
+  /** Renders the report from the journal, for a run that is still active or has no stored report. */
   async function renderReportFromJournal(run: string, earlierRuns: readonly RunState[], isExecuting: boolean): Promise<string | undefined> {
     const journal = await readJournal(run);
     return journal === undefined ? undefined : renderHtmlReport(buildRunReport(journal.entries, earlierRuns, isExecuting));

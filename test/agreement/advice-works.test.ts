@@ -60,10 +60,7 @@ for (const [seed, obstacle] of [
     assert.deepEqual(await checkAdviceWorks(generateRandomCluster(seed), seed), []);
   });
 
-for (const [seed, obstacle] of [
-  [88000001, 'a policy that is written in two spellings'],
-  [88000008, 'a guest that only a run outside the schedule would move'],
-] as const)
+for (const [seed, obstacle] of [[88000008, 'a guest that only a run outside the schedule would move']] as const)
   test(`advice works with schedules for ${obstacle}`, async () => {
     assert.deepEqual(await checkAdviceWorks(withSchedules(generateRandomCluster(seed), seed), seed), []);
   });

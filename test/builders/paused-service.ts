@@ -10,7 +10,7 @@ export async function createServiceWithPausedRun(): Promise<SimulatedProgram> {
   const service = await SimulatedProgram.make({
     world: presetWorlds['five-nodes'] ?? { nodes: {} },
     ownNode: 'pve1',
-    config: 'guests: { by_vmid: { "111": shutdown } }\n',
+    config: 'guests: { policy: { "111": shutdown } }\n',
   });
   await service.calls(['plan']);
   await service.runs(['run', '--service', '--node', 'pve3']);

@@ -1,12 +1,13 @@
 /** Produces the files that a release stores for an approval: `approved.json` and the plan that it refers to. */
 import { stringify } from 'yaml';
+import { convertConfigValue } from '../../src/upgrade/config-text.ts';
 import { simulatedUnifiKey } from '../../sim/services/unifi-controller.ts';
 import { parseScenario, type Scenario } from '../../sim/scenario/scenario.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 
 /** Creates the cluster of a scenario, with a timer that only runs approved plans. */
 export function createTimerService(scenarioYaml: string, edit = (config: Scenario['config']) => config): Promise<SimulatedProgram> {
-  const { world, ownNode, config } = parseScenario(scenarioYaml, 'approval.yaml');
+  const { world, ownNode, config } = parseScenario(scenarioYaml, 'approval.yaml', convertConfigValue);
   return SimulatedProgram.make({
     world,
     ownNode,

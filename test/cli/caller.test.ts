@@ -64,7 +64,7 @@ test('identifies a start by the timer', async () => {
   await service.runs();
   assert.match(service.log, /began on pve1 .* by the timer$/m);
   service.caller = 'carol';
-  await service.calls(['abandon']);
+  await service.calls(['cancel']);
   assert.match((await service.calls(['history', 'latest'])).out, /run cancelled by carol: /);
 });
 

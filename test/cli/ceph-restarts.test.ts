@@ -51,7 +51,7 @@ test('reports outdated Ceph daemons as remaining work with reboot: never', async
 });
 
 test('leaves the Ceph daemons of an excluded node alone', async () => {
-  const { program, listRestarts } = await createProgram('excluded_nodes: [pve2]');
+  const { program, listRestarts } = await createProgram('nodes: { pve2: { patch: false } }');
   await program.runs();
   assert.deepEqual(listRestarts(), ['osd.4', 'osd.5']);
 });

@@ -10,11 +10,8 @@ import type { RunState } from '../../src/engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../src/engine/journal/run-state-reducer.ts';
 import { computePlanDigest } from '../../src/model/plan/plan-digest.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import { commandOutputLayout, fromStored, planLayout, toStored } from '../../src/model/stored-names.ts';
 import { clusterState } from '../builders/cluster.ts';
 import { runFakeCli } from './fake-environment.ts';
-
-const toJsonFinding = (finding: Finding) => ({ ...finding, what: finding.headline, seen: finding.evidence, next: finding.advice });
 
 /** Splits the output of a command into its result and the code of its error. */
 function parseResult(out: string): readonly [result: object, code: string | undefined] {
@@ -77,7 +74,7 @@ test('check does not say that there is nothing to do for machines that it has no
     return (await runFakeCli(['check'], { actions: { ...checking(), check }, environment })).out;
   };
   assert.equal(await print({}), 'Ready: nothing to do.\n');
-  for (const keys of [{ guests: { patch_all: true } }, { machines: { nas: { kind: 'omv', host: '192.0.2.5' } } }])
+  for (const keys of [{ guests: { patch: { all: true } } }, { machines: { nas: { kind: 'omv', host: '192.0.2.5' } } }])
     assert.equal(await print(keys), 'Ready: nothing to do on the nodes.\nFor the guests and other machines, see: proxroll plan\n');
 });
 
@@ -112,7 +109,7 @@ for (const [state, runs, exit, reported] of standings)
     const dry = await runFakeCli(['run', '--dry-run'], { actions: { ...ending({ kind: 'blocked', findings: [blocker] }), ...runs } });
     assert.equal(dry.exit, exit);
     const { out } = await runFakeCli(['check', '--json'], { actions: { ...checking(), ...runs } });
-    const { blocked, findings } = fromStored(JSON.parse(out), commandOutputLayout) as { blocked: boolean; findings: readonly Finding[] };
+    const { blocked, findings } = JSON.parse(out) as { blocked: boolean; findings: readonly Finding[] };
     assert.deepEqual([blocked, findings.map(({ check, severity }) => `${check} ${severity}`)], [true, ['lock blocker']]);
   });
 
@@ -148,7 +145,7 @@ test('check exits 3 when something is unknown', async () => {
 
 test('check --json prints the same findings as data', async () => {
   const { exit, out } = await runFakeCli(['check', '--json'], { actions: checking(warning, blocker) });
-  assert.deepEqual(parseResult(out), [{ blocked: true, findings: [blocker, warning].map(toJsonFinding) }, 'blocked']);
+  assert.deepEqual(parseResult(out), [{ blocked: true, findings: [blocker, warning] }, 'blocked']);
   assert.equal(exit, 3);
 });
 
@@ -179,8 +176,7 @@ test('plan --changes lists every package with its changelog, or why there is non
   assert.match(out, /\npve-manager new, 9\.1\.2 \(pve2\)\n    no changelog: Could not resolve the host\n/);
   assert.match(out, /To run exactly this plan:/);
   const { changes } = JSON.parse((await runFakeCli(['plan', '--changes', '--json'], { actions })).out) as { changes: unknown };
-  const why = 'Could not resolve the host';
-  assert.deepEqual(changes, [written[0], { ...written[1], changelog: { known: false, reason: why, why } }]);
+  assert.deepEqual(changes, [written[0], { ...written[1], changelog: { known: false, reason: 'Could not resolve the host' } }]);
 });
 
 test('plan passes on each requested node once', async () => {
@@ -199,13 +195,15 @@ test('plan prints its digest only when the plan can be run', async () => {
   assert.doesNotMatch((await runFakeCli(['plan'], { actions: planning(blocker) })).out, /--plan/);
   const { out } = await runFakeCli(['plan', '--json'], { actions: planning() });
   const { plan: printed, ...others } = JSON.parse(out) as {
-    readonly plan: { readonly nodePlans: unknown; readonly skippedMachines: unknown };
+    readonly plan: { readonly nodePlans: readonly { node: string; packages: unknown }[]; readonly skippedMachines: unknown };
   };
   const interruptions = ['pve2', 'pve1'].map((title) => ({ title, kind: 'node', turn: title, effect: 'restart', certainty: 'certain' }));
   assert.deepEqual(others, { digest, blocked: false, findings: [], interruptions });
-  const { nodePlans: _nodePlans, skippedMachines, ...released } = printed;
-  assert.deepEqual(released, JSON.parse(JSON.stringify(toStored(plan, planLayout))));
-  assert.deepEqual(skippedMachines, [{ subject: 'pve3', reason: 'nothing pending, no reboot due', upToDate: true }]);
+  assert.deepEqual(
+    printed.nodePlans.map(({ node, packages }) => [node, packages]),
+    plan.nodePlans.map(({ node, set }) => [node, set]),
+  );
+  assert.deepEqual(printed.skippedMachines, [{ subject: 'pve3', reason: 'nothing pending, no reboot due', upToDate: true }]);
 });
 
 test('plan diff lists the differences per node between stored, file and fresh plans', async () => {
@@ -219,7 +217,7 @@ test('plan diff lists the differences per node between stored, file and fresh pl
   assert.match(out, /^order\n {2}- pve2, pve1\n {2}\+ pve1\npve2\n {2}- steps: /);
   const json = await runFakeCli(['plan', 'diff', digest, digest, '--json'], { actions: { readSavedPlan: () => Promise.resolve(plan) } });
   assert.deepEqual(JSON.parse(json.out), []);
-  const file = JSON.stringify({ digest, plan: toStored(plan, planLayout) });
+  const file = JSON.stringify({ digest, plan });
   const same = await runFakeCli(['plan', 'diff', digest, '/tmp/plan.json'], {
     actions: { readSavedPlan: () => Promise.resolve(plan) },
     environment: { readText: () => Promise.resolve(file) },
@@ -288,31 +286,25 @@ const silentBefore: readonly [argv: string, actions: Partial<CliActions>, exit: 
     { cancelling: true },
   ],
   [
-    'abandon',
+    'cancel',
     { ...stored(undefined), cancel: () => Promise.resolve('nothing'), readSchedules: () => Promise.resolve(undefined) },
     0,
     { changed: false, phase: 'none' },
   ],
-  ['abandon', stored(running, true), 5, { changed: false, outcome: 'busy', holder: 'proxroll.service' }],
+  ['pause', { sendControlRequest: () => Promise.resolve('delivered') }, 0, { request: 'pause', delivered: true }],
   [
     'pause',
-    { sendControlRequest: () => Promise.resolve('delivered') },
-    0,
-    { request: 'pause', wish: 'pause', delivered: true, told: true },
-  ],
-  [
-    'stop',
     { ...stored(finished), sendControlRequest: () => Promise.resolve('idle') },
     0,
-    { request: 'stop', wish: 'stop', delivered: false, told: false, phase: 'none' },
+    { request: 'pause', delivered: false, phase: 'none' },
   ],
   [
-    'stop',
+    'pause',
     { ...stored(paused), sendControlRequest: () => Promise.resolve('idle') },
     4,
-    { request: 'stop', wish: 'stop', delivered: false, told: false, phase: 'paused', run: '20261122-0400-3fa9' },
+    { request: 'pause', delivered: false, phase: 'paused', run: '20261122-0400-3fa9' },
   ],
-  ['run --yes', planning(blocker), 3, { changed: false, outcome: 'blocked', findings: [toJsonFinding(blocker)] }],
+  ['run --yes', planning(blocker), 3, { changed: false, outcome: 'blocked', findings: [blocker] }],
   [
     'run --yes',
     { ...planning(), startService: () => Promise.resolve(), followRun: () => Promise.resolve({ kind: 'no-run', log: ['busy'], exit: 5 }) },
@@ -713,13 +705,6 @@ const cancels: readonly [obligation: string, command: string, actions: Partial<C
     ['cancel', 'followRun', 'readSchedules'],
     0,
   ],
-  [
-    'one that is under way must be joined',
-    'abandon',
-    { ...stored({ ...paused, cancelling: {} }, true), ...ends(finished) },
-    ['isServiceActive', 'readRuns', 'cancel', 'followRun', 'readSchedules'],
-    0,
-  ],
 ];
 for (const [obligation, command, actions, asked, exit] of cancels)
   test(`${command}: ${obligation}`, async () => {
@@ -735,20 +720,20 @@ function ends(state: RunState): Partial<CliActions> {
   };
 }
 
-test('loans lists the temporary changes of an unfinished run even after the clock was set back', async () => {
+test('changes lists the temporary changes of an unfinished run even after the clock was set back', async () => {
   const readRuns: CliActions['readRuns'] = () => Promise.resolve([paused, finished].map((state) => ({ kind: 'read', state })));
-  const { out } = await runFakeCli(['loans'], { actions: { ...stored(paused), readRuns } });
-  assert.equal(out, (await runFakeCli(['loans'], { actions: stored(paused) })).out);
+  const { out } = await runFakeCli(['changes'], { actions: { ...stored(paused), readRuns } });
+  assert.equal(out, (await runFakeCli(['changes'], { actions: stored(paused) })).out);
   assert.notEqual(out, 'No temporary changes are in place.\n');
 });
 
-test('loans lists each temporary change with the command that undoes it', async () => {
-  const { out } = await runFakeCli(['loans'], { actions: stored(paused) });
+test('changes lists each temporary change with the command that undoes it', async () => {
+  const { out } = await runFakeCli(['changes'], { actions: stored(paused) });
   assert.match(
     out,
     /^temporary changes of run \S+ on pve1\n {2}pve2 is in HA maintenance\n {4}since: 2026-11-22 04:00\n {4}by hand:\n +ha-manager crm-command node-maintenance disable pve2\n/,
   );
-  assert.equal((await runFakeCli(['loans'], { actions: stored(undefined) })).out, 'No temporary changes are in place.\n');
+  assert.equal((await runFakeCli(['changes'], { actions: stored(undefined) })).out, 'No temporary changes are in place.\n');
 });
 
 test('history lists runs and shows a single run', async () => {
@@ -798,10 +783,9 @@ for (const command of [
   'plan',
   'status',
   'history',
-  'loans',
+  'changes',
   'resume',
   'cancel',
-  'abandon',
   'run --yes',
   'run --dry-run',
   'run --service',
@@ -913,15 +897,14 @@ test('history verify names every untrustworthy journal and exits 3', async () =>
   assert.equal(exit, 3);
 });
 
-test('pause and stop signal the active run, and report when there is none', async () => {
+test('pause signals the active run, and reports when there is none', async () => {
   const reported: string[] = [];
   const recordControlRequest = (action: string) => {
     reported.push(action);
     return Promise.resolve('delivered' as const);
   };
   assert.equal((await runFakeCli(['pause'], { actions: { sendControlRequest: recordControlRequest } })).exit, 0);
-  assert.equal((await runFakeCli(['stop'], { actions: { sendControlRequest: recordControlRequest } })).exit, 0);
-  assert.deepEqual(reported, ['pause', 'stop']);
+  assert.deepEqual(reported, ['pause']);
   const idle = { ...stored(paused), sendControlRequest: () => Promise.resolve('idle' as const) };
   const { exit, err } = await runFakeCli(['pause'], { actions: idle });
   assert.match(err, /is already paused; continue it/);
@@ -972,10 +955,10 @@ test('reports what runs left on the local node even when Proxmox VE does not res
     flushListeners: () => Promise.resolve(),
     cancel: () => Promise.resolve('nothing' as const),
   };
-  for (const argv of ['status', 'loans', 'report', 'history', 'history show RUN', 'pause', 'stop', 'cancel', 'abandon'])
+  for (const argv of ['status', 'changes', 'report', 'history', 'history show RUN', 'pause', 'cancel'])
     await runFakeCli(argv.split(' '), { environment: environment(actions) });
   assert.deepEqual([...new Set(needs)], ['records']);
-  assert.ok(needs.length >= 8);
+  assert.ok(needs.length >= 7);
   await runFakeCli(['check'], { environment: environment(checking()) });
   assert.equal(needs.at(-1), 'cluster');
   await runFakeCli(['web', 'summarize'], { environment: environment({ ...actions, saveScheduleSummary: () => Promise.resolve() }) });

@@ -19,7 +19,7 @@ const world: WorldSpec = {
 
 export function createUndrainedProgram(config = ''): Promise<SimulatedProgram> {
   const mail = { send: () => Promise.resolve(), probe: () => Promise.resolve() };
-  return SimulatedProgram.make({ world, ownNode: 'pve1', config: `guests.by_vmid: { 200: shutdown }\n${config}`, mail });
+  return SimulatedProgram.make({ world, ownNode: 'pve1', config: `guests.policy: { 200: shutdown }\n${config}`, mail });
 }
 
 /** Runs a command, waits for the service that it may have started, and returns its output on one line. */

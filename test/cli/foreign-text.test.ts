@@ -27,7 +27,6 @@ const secretPattern = /.{0,40}s3cr.{0,20}/g;
 
 /** The bundle keeps these on purpose: times, the names of nodes and exporters, and VMIDs. */
 const publicPlaces = [
-  'schedule',
   'schedules.*.schedule',
   'schedules.*.windows',
   'windows',

@@ -171,7 +171,6 @@ for (const command of [
   'report',
   'bundle',
   'resume',
-  'abandon',
   'history',
   'changes',
   'web',

@@ -33,7 +33,7 @@ test('keeps ping URLs out of the log, the plan, the report and the bundle', asyn
   const shown: Record<string, string> = { plan: (await cluster.calls(['plan'])).out };
   assert.equal(await cluster.runs(), 4);
   assert.notEqual(countHookCommands(cluster), 0);
-  for (const command of ['status', 'loans', 'report', 'report --json', 'bundle latest -o bundle'])
+  for (const command of ['status', 'changes', 'report', 'report --json', 'bundle latest -o bundle'])
     shown[command] = (await cluster.calls(command.split(' '))).out;
   shown['bundle'] = gunzipSync(cluster.written.get('bundle') ?? '').toString();
   shown['log'] = cluster.log;
@@ -52,7 +52,7 @@ test('masks a secret among the arguments of a hook in JSON and the debug log', a
   cluster.written.set('plan.json', shown['plan --json'] ?? '');
   assert.equal((await cluster.calls(['plan', 'diff', 'plan.json', 'now', '--json'])).out, '[]\n');
   assert.equal(await cluster.runs(), 4);
-  await show('status --json', 'loans --json', 'report --json', 'history show latest --json');
+  await show('status --json', 'changes --json', 'report --json', 'history show latest --json');
   shown['debug log'] = cluster.log;
   shown['report.json'] = [...cluster.disk.files].find(([path]) => path.endsWith('/report.json'))?.[1] ?? '';
   assert.deepEqual(

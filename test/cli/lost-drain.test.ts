@@ -24,7 +24,7 @@ const haWorld: WorldSpec = {
     200: { kind: 'lxc', name: 'web', on: 'pve2', storage: 'local', inside: {} },
   },
 };
-const withHa = { world: haWorld, config: 'guests.by_vmid: { 200: shutdown }' };
+const withHa = { world: haWorld, config: 'guests.policy: { 200: shutdown }' };
 
 function createProgram(options: Partial<SimulatedProgramOptions> = {}): Promise<SimulatedProgram> {
   const mail = { send: () => Promise.resolve(), probe: () => Promise.resolve() };
@@ -92,7 +92,7 @@ for (const [loss, lose] of Object.entries(losses))
     assert.deepEqual(listChanges(program), []);
     assert.match(await type(program, 'check'), /^3: .*pve2 is in manual maintenance.*proxroll undrain pve2/);
     assert.match(await type(program, 'status'), /^[34]: proxroll: pve2 has been drained since .*proxroll undrain pve2/);
-    assert.doesNotMatch(await type(program, 'loans'), /No temporary changes/);
+    assert.doesNotMatch(await type(program, 'changes'), /No temporary changes/);
     assert.match(await type(program, 'metrics'), /proxroll_node_drained\{[^}]*node="pve2"[^}]*\} 1/);
   });
 
@@ -127,9 +127,11 @@ test('prints the command that clears noout', async () => {
   const program = await createOrphanedDrain({
     world: { ...plainWorld, nodes: { pve1: { osds: [0] }, pve2: { osds: [1] }, pve3: { osds: [2] } }, ceph: {} },
   });
-  const { loans } = JSON.parse(await runCommand(program, 'cancel --json', 6)) as { loans: readonly { byHand: string }[] };
+  const { temporaryChanges } = JSON.parse(await runCommand(program, 'cancel --json', 6)) as {
+    temporaryChanges: readonly { undoInstructions: string }[];
+  };
   assert.deepEqual(
-    loans.map(({ byHand }) => byHand),
+    temporaryChanges.map(({ undoInstructions }) => undoInstructions),
     ['ceph osd unset-group noout pve2'],
   );
 });
@@ -205,7 +207,7 @@ for (const hasLockDirectory of [true, false])
 
 test('protects and releases a standalone node', async () => {
   const world: WorldSpec = { nodes: { pve1: { newKernel } }, guests: { 101: { kind: 'qemu', name: 'db', on: 'pve1' } } };
-  const program = await createOrphanedDrain({ world, config: 'guests.default: shutdown' }, loseStateFolder, 'pve1');
+  const program = await createOrphanedDrain({ world, config: 'guests.policy.all: shutdown' }, loseStateFolder, 'pve1');
   await startByTimer(program);
   assert.deepEqual(listChanges(program), []);
   assert.match(await type(program, 'undrain pve1 --accept pve1/lost-journal'), /^6: .*on pve1: qm start 101/);

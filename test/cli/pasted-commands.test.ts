@@ -34,9 +34,9 @@ test('the pasted command of a hook runs with its variables', async (context) => 
   const script = join(folder, 'join-pool(1)');
   writeFileSync(script, '#!/bin/sh\nenv | grep ^PROXROLL_ | sort', { mode: 0o755 });
   const program = await pauseAtHook(['/usr/local/sbin/join-pool(1)']);
-  for (const command of ['loans', 'status --verbose', 'report --verbose']) {
+  for (const command of ['changes', 'status --verbose', 'report --verbose']) {
     const printed = await printNarrow(program, ...command.split(' '));
-    assert.equal(printed.includes('proxroll resume'), command !== 'loans', command);
+    assert.equal(printed.includes('proxroll resume'), command !== 'changes', command);
     const lines = printed.filter((line) => line.includes('PROXROLL_'));
     assert.notEqual(lines.length, 0, command);
     for (const line of lines) {
@@ -57,7 +57,7 @@ test('the pasted command of a hook runs with its variables', async (context) => 
 
 test('a hook with arguments is named instead of printed, so no line runs it without them', async () => {
   const program = await pauseAtHook(['/usr/local/sbin/pool', 'add', 'kq7Zr2mw']);
-  for (const command of ['loans', 'status --verbose', 'report --verbose']) {
+  for (const command of ['changes', 'status --verbose', 'report --verbose']) {
     const printed = await printNarrow(program, ...command.split(' '));
     assert.match(printed.join(' '), /run the after command of hook load balancer, with the variables PROXROLL_/, command);
     assert.doesNotMatch(printed.join('\n'), /kq7Zr2mw|^PROXROLL_.* \/usr\/local\/sbin\/pool/m, command);
@@ -66,11 +66,14 @@ test('a hook with arguments is named instead of printed, so no line runs it with
 
 test('JSON has the commands of a pause and of a temporary change beside their text', async () => {
   const program = await pauseAtHook(['/bin/false']);
-  type Item = { readonly byHand?: string; readonly commands: readonly string[] };
-  const { paused, loans } = JSON.parse((await program.calls(['status', '--json'])).out) as { paused: Item; loans: readonly Item[] };
+  type Item = { readonly undoInstructions?: string; readonly commands: readonly string[] };
+  const { paused, temporaryChanges } = JSON.parse((await program.calls(['status', '--json'])).out) as {
+    paused: Item;
+    temporaryChanges: readonly Item[];
+  };
   assert.deepEqual(paused.commands, ['proxroll resume']);
-  assert.match(loans[0]?.commands.join('\n') ?? '', /^PROXROLL_HOOK='load balancer' .* \/bin\/false$/);
-  assert.equal(loans[0]?.byHand, `on pve1: ${loans[0]?.commands[0]}`);
+  assert.match(temporaryChanges[0]?.commands.join('\n') ?? '', /^PROXROLL_HOOK='load balancer' .* \/bin\/false$/);
+  assert.equal(temporaryChanges[0]?.undoInstructions, `on pve1: ${temporaryChanges[0]?.commands[0]}`);
 });
 
 test('findings and errors have their commands on lines of their own', async () => {

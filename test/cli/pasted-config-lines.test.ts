@@ -6,7 +6,7 @@ import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const existing = `guests:
-  by_vmid:
+  policy:
     103: migrate
   patch:
     101: web

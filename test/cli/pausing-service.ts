@@ -14,7 +14,7 @@ export async function createPausingService(): Promise<PausingService> {
   const service = await SimulatedProgram.make({
     world: threeNodeWorld,
     ownNode: 'pve1',
-    config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n',
+    config: 'after_first_node: wait\nnodes: { pve1: { patch: false } }\n',
     hooks: [
       {
         before: ({ commands }) =>

@@ -13,7 +13,7 @@ function createSite(...lost: readonly string[]): Promise<SimulatedProgram> {
   return SimulatedProgram.make({
     world: { nodes: { pve1: system }, guests: { 110: { kind: 'lxc', name: 'files', on: 'pve1', inside: system } } },
     ownNode: 'pve1',
-    config: 'guests: { default: shutdown, patch: { files: {} } }',
+    config: 'guests: { policy: { all: shutdown }, patch: { files: {} } }',
   });
 }
 

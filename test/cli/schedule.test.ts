@@ -53,13 +53,19 @@ const noRemark = /^The configuration is valid(?!.*config\.yaml)/;
 const checks: readonly (readonly [title: string, config: string, timer: TimerState | Error | undefined, isValid: boolean, says: RegExp])[] =
   [
     ['a schedule inside a window', 'schedule: sat 04:00\nwindows: weekends 03:00-07:00', applied, true, noRemark],
-    ['a schedule without windows', 'schedule: { sat: 04:00 }', applied, true, /valid: Runs start: Sat 04:00, local time Guests/],
+    [
+      'a schedule without windows',
+      'schedule: { sat: 04:00 }',
+      applied,
+      true,
+      /valid: Schedule default starts: Sat 04:00, local time Guests/,
+    ],
     [
       'a schedule that never meets a window',
       'schedule: sat 07:00\nwindows: sat 03:00-07:00',
       undefined,
       false,
-      /:1:\d+: schedule: no run can ever start.* Sat 07:00/,
+      /:1:\d+: schedules\.default\.schedule: no run can ever start.* Sat 07:00/,
     ],
     [
       'monthly days that never coincide',

@@ -65,7 +65,7 @@ const everyCommand: readonly (readonly string[])[] = [
   ['history', 'show', 'RUN', '--json'],
   ['history', 'node', 'pve2'],
   ['history', 'verify'],
-  ['loans'],
+  ['changes'],
   ['check', '--json'],
   ['plan'],
   ['plan', '--json'],

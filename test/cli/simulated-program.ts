@@ -2,6 +2,7 @@
  * Runs the whole program on a simulated cluster, wired as in `main.ts`: the service with its log, notifications and metrics,
  * and the operator's commands. Everything that it prints, writes, sends or starts is recorded for the test.
  */
+import { withUpgradedState } from '../../src/upgrade/state-files.ts';
 import { createClusterShell } from '../../src/adapters/shell/cluster-shell.ts';
 import { createUnexpectedErrorLogger, createCommandLogger } from '../../src/logging/debug-log.ts';
 import { createLogger } from '../../src/logging/logger.ts';
@@ -255,7 +256,14 @@ export class SimulatedProgram {
     const { world, clock } = this;
     const hooks = [this.#counting(), ...(this.#setting.hooks ?? []), this.#systemd()];
     const shell = createSimShell(world, { ownNode: this.#setting.ownNode, hooks, getSshPort: (node) => this.#getSshPort(node) });
-    const ports: Ports = { shell, http: this.http, net: createSimNet(world), store: this.disk.open(), clock, random: world.random };
+    const ports: Ports = {
+      shell,
+      http: this.http,
+      net: createSimNet(world),
+      store: this.disk.open(),
+      clock,
+      random: world.random,
+    };
     const to = { out: (text: string) => (out += text), err: (text: string) => (err += text), caller: this.caller };
     const exit = await this.drive(this.#program(argv, ports, to, person, page));
     return { exit, out, err };
@@ -278,7 +286,7 @@ export class SimulatedProgram {
       readLine: () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish })),
       login: createFakePageLogin(name, acl),
     };
-    const { out } = await this.calls(['page', 'act'], undefined, page);
+    const { out } = await this.calls(['web', 'act'], undefined, page);
     return parseWebUiActionResult(out);
   }
 
@@ -334,11 +342,12 @@ export class SimulatedProgram {
 
   #program(
     argv: readonly string[],
-    ports: Ports,
+    { store, ...otherPorts }: Ports,
     to: { readonly out: (text: string) => void; readonly err: (text: string) => void; readonly caller?: string | undefined },
     person?: Partial<CliEnvironment>,
     page = unusedPageHooks,
   ): Promise<ExitCode> {
+    const ports = { ...otherPorts, store: withUpgradedState(store) };
     const { clock } = ports;
     const redactor = new GrowingRedactor();
     const reporting = () => {

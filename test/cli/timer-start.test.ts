@@ -29,7 +29,7 @@ async function readStatus(service: SimulatedProgram) {
   const { out } = await service.calls(['status', '--json']);
   return JSON.parse(out) as {
     phase: string;
-    lastStart?: { state: string; trigger: string; findings: { check: string; what: string }[] };
+    lastStart?: { state: string; trigger: string; findings: { check: string; headline: string }[] };
   };
 }
 
@@ -72,7 +72,7 @@ test('still needs the approval when a timer run is killed before its plan and th
   const { phase, lastStart } = await readStatus(service);
   assert.equal(phase, 'abandoned');
   assert.deepEqual(
-    lastStart?.findings.map(({ what }) => what),
+    lastStart?.findings.map(({ headline }) => headline),
     ['no plan is approved for the timer'],
   );
 });

@@ -155,6 +155,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   decodeCsrQuery: () => ['-----BEGIN CERTIFICATE REQUEST-----'],
   unitFactsQuery: () => [['*.service']],
   activeTriggersQuery: () => [1000],
+  hasStopCommandQuery: () => ['wg-quick@wg0.service'],
   userLingersQuery: () => [1000],
   containerFactsQuery: () => ['docker', ['web']],
   guestSnapshotsQuery: () => [guest],

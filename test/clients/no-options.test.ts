@@ -14,7 +14,7 @@ import { readAptProxies } from '../../src/clients/apt/proxies.ts';
 import { changelogQuery } from '../../src/clients/apt/changelog.ts';
 import { containerFactsQuery } from '../../src/clients/linux/containers.ts';
 import { startWorkloadCommand } from '../../src/clients/linux/start-workload.ts';
-import { unitFactsQuery } from '../../src/clients/linux/systemd/unit-facts.ts';
+import { hasStopCommandQuery, unitFactsQuery } from '../../src/clients/linux/systemd/unit-facts.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import * as datastores from '../../src/stages/machines/clients/pbs.ts';
 import { apkUpgradeSimulationQuery, apkUpgradeArgv } from '../../src/stages/os-patching/package-managers/apk/clients/apk.ts';
@@ -213,6 +213,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   startWorkloadCommand: (['service', 'container'] as const).map(
     (kind) => (name) => startWorkloadCommand({ kind, name, startMode: 'manual', state: 'stopped', restarts: 0 }),
   ),
+  hasStopCommandQuery: [(word) => hasStopCommandQuery(word)],
   unitFactsQuery: [(word) => unitFactsQuery([word])],
   containerFactsQuery: [(word) => containerFactsQuery('docker', [word])],
   changelogQuery: [(word) => changelogQuery({ change: { name: word, to: '1' }, sinceVersion: undefined })],

@@ -6,6 +6,8 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parse, stringify } from 'yaml';
+import { convertConfigValue } from '../../src/upgrade/config-text.ts';
 import type { Ports } from '../../src/ports/ports.ts';
 import { isRunOver, type RunState } from '../../src/engine/journal/run-state.ts';
 import { getJournalPath, parseJournal } from '../../src/engine/journal/journal.ts';
@@ -135,12 +137,19 @@ export function restoreOldSimulation(yaml: string): string {
   return yaml.replace('name: containerd.io,', '$& stops-containers: true,');
 }
 
+/** A scenario may replace the configuration in mid-run. */
+function convertEditedConfigs(yaml: string): string {
+  const { do: actions, ...rest } = parse(yaml) as { readonly do?: readonly { readonly config?: unknown }[] };
+  if (actions?.some(({ config }) => config !== undefined) !== true) return yaml;
+  return stringify({ ...rest, do: actions.map((action) => ({ ...action, config: action.config && convertConfigValue(action.config) })) });
+}
+
 function readFixture(release: string, name: string): JournalFixture {
   const path = join(journalsFolder, release, name);
   const text = readFileSync(`${path}.jsonl`, 'utf8');
   const { run } = (JSON.parse(text.slice(0, text.indexOf('\n'))) as { event: { run: string } }).event;
   const yaml = readFileSync(`${path}.yaml`, 'utf8');
-  const written = parseScenario(restoreOldSimulation(yaml), relative(root, `${path}.yaml`));
+  const written = parseScenario(convertEditedConfigs(restoreOldSimulation(yaml)), relative(root, `${path}.yaml`), convertConfigValue);
   const scenario = { ...written, config: keepOldSnapshotDefaults(written.config) };
   return { title: `${release}/${name}`, scenario, yaml, text, run, state: parseJournal(run, text).state };
 }
@@ -172,6 +181,9 @@ export async function playScenario(
       if (swap?.life === lives) {
         if (!files().has(getJournalPath(swap.run))) throw new Error(`there is no run ${swap.run} to put the old journal in the place of`);
         files().set(getJournalPath(swap.run), swap.text);
+        // This is what `proxroll cancel` leaves for the service. An interrupted run needs no person.
+        const { isCancelOnly, phase } = parseJournal(swap.run, swap.text).state;
+        if (isCancelOnly === true && phase === 'paused') files().set('control', 'cancel\nroot\n');
       }
       found = findUnfinishedJournal(files()) ?? found;
       if (swap === undefined) return runProxrollAgent(ports, life);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Step } from '../../src/model/plan/step.ts';
 import { explainError } from '../../src/cli/errors/error-messages.ts';
 import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { formatRevertCommand } from '../../src/model/run/temporary-change.ts';
@@ -39,7 +40,7 @@ test('has journals of finished runs, paused runs and runs interrupted in every l
 /** Caches how many processes the current code needs for each scenario. */
 const processCountByScenario = new Map<string, number>();
 
-for (const { title, scenario, yaml, text, run, state } of unfinished)
+for (const { title, scenario, yaml, text, run, state } of unfinished.filter((one) => one.state.isCancelOnly !== true))
   test(`${title}: resumes the journal and ends as the scenario expects`, async () => {
     const lives =
       processCountByScenario.get(yaml) ??
@@ -55,6 +56,25 @@ for (const { title, scenario, yaml, text, run, state } of unfinished)
     const now = journals.get(run) ?? '';
     assert.equal(now.slice(0, whole.length), whole, 'what the old release wrote must stay');
     assert.ok(now.length > whole.length, 'and today’s must go on behind it');
+  });
+
+/** In these scenarios the node is away or lacks a storage, so its guests cannot go back. */
+const brokenNodePattern = /without-a-storage|whose-node-is-away|keeps-its-baseline/;
+
+for (const { title, scenario, yaml, text, run, state } of unfinished.filter((one) => one.state.isCancelOnly === true))
+  test(`${title}: cancels the journal, which undoes its temporary changes`, async () => {
+    const lives =
+      processCountByScenario.get(yaml) ??
+      (await playScenario(scenario, hasHaDrain(state) ? { life: Infinity, run, text } : undefined)).lives;
+    processCountByScenario.set(yaml, lives);
+    const { journals } = await playScenario(scenario, { life: lives, run, text });
+    const now = journals.get(run) ?? '';
+    assert.ok(now.startsWith(text.slice(0, text.lastIndexOf('\n') + 1)), 'what the old release wrote must stay');
+    const { phase, temporaryChanges, steps } = parseJournal(run, now).state;
+    const isNewUpgrade = ({ step, status }: { readonly step: Step; readonly status: string }): boolean =>
+      /upgrade$/.test(step.kind) && status !== 'waiting' && (state.steps.get(step.id)?.status ?? 'waiting') === 'waiting';
+    const left = temporaryChanges.filter(({ kind }) => kind !== 'guest-moved' || !brokenNodePattern.test(title));
+    assert.deepEqual([phase, left, [...steps.values()].filter(isNewUpgrade)], ['abandoned', [], []]);
   });
 
 for (const { title, text, run } of fixtures.filter(({ state }) => isRunOver(state)))
@@ -79,7 +99,7 @@ const damages: readonly [what: string, damage: (lines: string[]) => string[], sa
   ['with a line missing', (lines) => lines.filter((_line, at) => at !== 3), /line 4 does not follow the line before it/],
   ['with rubbish in the middle', (lines) => lines.map((line, at) => (at === 4 ? line.slice(0, 20) : line)), /line 5 is not JSON/],
 ];
-const [example] = unfinished.filter(({ state }) => state.temporaryChanges.length > 0);
+const [example] = unfinished.filter(({ state }) => state.temporaryChanges.length > 0 && state.isCancelOnly !== true);
 for (const [what, damage, says] of damages)
   test(`rejects a journal ${what} before changing anything, and explains what to do`, async () => {
     assert.ok(example !== undefined);

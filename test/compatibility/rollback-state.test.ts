@@ -9,7 +9,7 @@ import { createSiteWithPausedRollback } from '../builders/rollback-service.ts';
 const folder = new URL('../released/', import.meta.url);
 
 for (const release of readdirSync(folder).filter((version) => compareVersions(version, '0.9.0') >= 0))
-  test(`finishes a guest rollback of ${release}, and takes over its snapshots and fix dates`, async () => {
+  test(`finishes or repeats a guest rollback of ${release}, and takes over its snapshots and fix dates`, async () => {
     const site = await createSiteWithPausedRollback();
     const { program, messages } = site;
     const stored = JSON.parse(readFileSync(new URL(`${release}/rollback-state.json`, folder), 'utf8')) as Readonly<Record<string, string>>;
@@ -18,8 +18,11 @@ for (const release of readdirSync(folder).filter((version) => compareVersions(ve
     const outputOf = async (command: string): Promise<string> => (await program.calls(command.split(' '))).out.replaceAll(/\s+/g, ' ');
 
     assert.match(await outputOf('history'), /20260302-0800-a0a0 \S+ \S+ paused/);
-    await program.calls(['resume']);
-    assert.equal(await program.ends(), Exit.ok, program.log);
+    if (release === '0.9.0') assert.match(await outputOf('cancel'), /cancelled/);
+    // Run IDs are not random here, so a new run needs another minute.
+    await program.clock.pass(60_000);
+    const { exit, err } = await program.calls(release === '0.9.0' ? ['rollback', 'shop', '--yes'] : ['resume']);
+    assert.equal(exit, Exit.ok, err);
     assert.match(await outputOf('rollback notes --dry-run'), /goes back to snapshot proxroll-20260302-0300-a0a0.* back to 2\.7\.1-2 /);
     assert.match(await outputOf('changes'), /kept until you delete it.*pct delsnapshot 111 proxroll-20260302-0600-a0a0-saved/);
 

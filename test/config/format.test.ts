@@ -13,9 +13,9 @@ const cases: readonly (readonly [obligation: string, config: object, settings: r
     { hooks: { ping: { for: 'run', after: ['/a', 'hunter2'] }, pool: { for: 'nodes', before: '/b' } } },
     ['hooks: ping (run), pool (nodes)'],
   ],
-  ['a default that was written down must not be named', { reboot: 'when-needed', guests: { default: 'migrate' } }, []],
+  ['a default that was written down must not be named', { reboot: 'when-needed', guests: { policy: { all: 'migrate' } } }, []],
   ['a key of a group must be named with its group', { limits: { failed_nodes: 1 } }, ['limits.failed_nodes: 1']],
-  ['a mapping must be named with what is in it', { guests: { by_vmid: { '108': 'shutdown' } } }, ['guests.policy: {"108": shutdown}']],
+  ['a mapping must be named with what is in it', { guests: { policy: { '108': 'shutdown' } } }, ['guests.policy: {"108": shutdown}']],
   ['a list must be named as it is', { windows: ['sat 04:00-08:00'] }, ['windows: [sat 04:00-08:00]']],
   ['that nobody is told must be said', { receivers: {} }, ['receivers: none']],
   [
@@ -33,11 +33,11 @@ for (const [obligation, config, settings] of cases)
   test(obligation, () => assert.deepEqual(listChangedSettings(configSchema.parse(config)), settings));
 
 test('summarizes a long config in a few lines, and says where to find the rest', () => {
-  const by_vmid = Object.fromEntries(Array.from({ length: 300 }, (_, index) => [String(1000 + index), 'shutdown']));
-  const excluded_nodes = Array.from({ length: 40 }, (_, index) => `pve${index}`);
+  const policy = Object.fromEntries(Array.from({ length: 300 }, (_, index) => [String(1000 + index), 'shutdown']));
+  const nodes = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`pve${index}`, { patch: false }]));
   const limits = { failed_nodes: 1, moves_at_once: 4, moves_per_target: 4, root_used_percent: 80, memory_reserve_percent: 5 };
   const deadlines = { drain: 600, guest: 60, upgrade: 240, reboot: 60, run: 720 };
-  const settings = listChangedSettings(configSchema.parse({ guests: { by_vmid }, excluded_nodes, limits, deadlines, reboot: 'always' }));
+  const settings = listChangedSettings(configSchema.parse({ guests: { policy }, nodes, limits, deadlines, reboot: 'always' }));
   assert.ok(settings.every((setting) => setting.length < 120));
   const text = String(formatChangedSettings(settings));
   assert.ok(text.length < 450, text);

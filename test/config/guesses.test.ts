@@ -16,7 +16,7 @@ const accepted: readonly (readonly [text: string, key: string, value: unknown])[
   ['windows: weekends', 'windows', ['weekends 00:00-24:00']],
   ['windows: [sat, first sunday]', 'windows', ['sat 00:00-24:00', 'first sunday 00:00-24:00']],
   ['windows: weekdays 22:00-02:00', 'windows', ['weekdays 22:00-02:00']],
-  ['schedule: first sunday 04:00', 'schedule', ['first sunday 04:00']],
+  ['schedules.default.schedule: first sunday 04:00', 'schedules.default.schedule', ['first sunday 04:00']],
   ['reboot: false', 'reboot', 'never'],
   ['reboot: if-required', 'reboot', 'when-needed'],
   ['upgrade: security-only', 'upgrade', 'security'],
@@ -51,21 +51,21 @@ const refused: readonly (readonly [text: string, ending: string])[] = [
   ['guests.patch: { dns: { update: recipe: pihole } }', 'remove the space after "recipe:"'],
   ['guests.patch: { dns: { recipe: pihole } }', 'write `update: recipe:NAME`'],
   ['machines: { a: { kind: linux, host: a, recipe: pihole } }', 'write `update: recipe:NAME`'],
-  ['schedule: { nightly: { schedule: daily 03:00 } }', 'for named schedules, write schedules instead of schedule'],
-  ['schedule: [{ name: nightly, schedule: daily 03:00 }]', 'for named schedules, write schedules instead of schedule'],
+  ['schedule: { nightly: { schedule: daily 03:00 } }', 'did you mean schedules?'],
+  ['schedule: [{ name: nightly, schedule: daily 03:00 }]', 'did you mean schedules?'],
   ['windows: { sun: { from: 03:00 } }', 'not settings in { }'],
   ['schedule: weekends', 'add a time: weekends 04:00'],
   ['schedule: 0 4 * * 0', 'cron syntax is not supported'],
   ['schedule: false', 'systemctl disable --now proxroll.timer'],
   ['windows: false', 'to prevent runs, use: proxroll hold'],
-  ['windows: sun 04:00', 'to set when a run starts, use schedule instead'],
+  ['windows: sun 04:00', 'to set when a run starts, use schedules instead'],
   ['guests: { patch: true }', 'write patch: all'],
   ['guests: { patch: { 110: { name: a, update: yes } } }', 'remove it if there is no such command'],
   ['web_address: pve.example.org', 'such as https://pve.example.org:8006, not "pve.example.org"'],
   ['receivers: { a: { kind: slack } }', 'use kind: webhook with a template, as described in docs/notifications.md'],
   ['hooks: { a: { before: /bin/a } }', 'hooks.a.for is missing: it must be one of run, nodes, guests, machines'],
   ['notifications: {}', 'did you mean receivers?'],
-  ['cron: x', 'did you mean schedule?'],
+  ['cron: x', '{ schedule: sun 04:00 } }`'],
   ['hoosk: {}', 'did you mean hooks?'],
   ['email: me@example.org', 'write `receivers: { me: { kind: mail, to: [me@example.org] } }`'],
   ['autoremove: true', 'write `clean_up: autoremove`'],
@@ -104,7 +104,7 @@ test('suggests only settings that are valid, and only for keys that do not exist
 });
 
 test('selects every guest with patch_all, except templates and guests with an excluded tag', () => {
-  const config = configSchema.parse({ guests: { patch_all: true, never_patch_tags: ['manual'] } });
+  const config = configSchema.parse({ guests: { patch: { all: true, 'tag:manual': 'never' } } });
   const guest = { vmid: 101, kind: 'lxc' as const, name: 'a', tags: [] };
   assert.deepEqual(
     [guest, { ...guest, template: true }, { ...guest, tags: ['manual'] }].map((each) => isGuestConfiguredForPatching(config, each)),

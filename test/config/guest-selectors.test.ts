@@ -201,14 +201,13 @@ for (const [text, expected] of [
     assert.deepEqual(configSchema.parse({ guests }).guests, guests);
   });
 
-test('config show --json has the fields of earlier releases, and means the same when it is read again', async () => {
+test('config show --json means the same when it is read again', async () => {
   const text =
     'guests: {policy: {all: leave, tag:a: block, 101: restart}, patch: {all: true, tag:b: true, tag:c: never, 110: {name: pihole}}}';
   const shown = (await runConfigShow(text)) as { readonly guests: object };
-  const patch = { all: true, 'tag:b': true, 'tag:c': 'never', 110: { name: 'pihole', checks: [], snapshot: false } };
+  const patch = { all: true, 'tag:b': true, 'tag:c': 'never', 110: { name: 'pihole' } };
   const current = { policy: { all: 'leave', 'tag:a': 'block', 101: 'restart' }, patch, canaries: {}, clean_up: 'kernels' };
-  const old = { default: 'leave', by_tag: { a: 'block' }, by_vmid: { 101: 'restart' }, patch_all: true };
-  assert.deepEqual(shown.guests, { ...current, ...old, patch_tags: ['b'], never_patch_tags: ['c'] });
+  assert.deepEqual(shown.guests, current);
   assert.deepEqual(load(JSON.stringify(shown)).guests, current);
 });
 
@@ -235,9 +234,8 @@ for (const [text, expected] of [
   ['guests.policy: {default: shutdown}', 'write all'],
   ['guests.by_pool: {prod: shutdown}', 'write `policy: { pool:prod: shutdown }`'],
   ['guests: {tag:a: shutdown}', 'selectors belong below policy or patch'],
-  ['guests: {default: leave, policy: {"*": shutdown}}', 'guests.default contradicts guests.policy.all'],
-  ['guests: {patch_tags: [a], patch: {tag:a: no}}', 'guests.patch_tags contradicts guests.patch.tag:a'],
-  ['guests: {never_patch_tags: [a], patch: {tag:a: {snapshot: true}}}', 'guests.never_patch_tags contradicts guests.patch.tag:a'],
+  ['guests: {default: leave, policy: {"*": shutdown}}', 'all is defined twice'],
+  ['guests: {patch_tags: [a], patch: {tag:a: no}}', 'tag:a is defined twice'],
   ['hooks: {a: {for: guests, only: [tag: k8s], before: /bin/true}}', 'such as 110 or tag:web, without a space'],
   ['hooks: {a: {for: nodes, only: [tag:k8s], before: /bin/true}}', 'to select guests, write `for: guests`'],
 ] as const)
@@ -246,8 +244,7 @@ for (const [text, expected] of [
     assert.ok(problems.length === 1 && problems[0]?.includes(expected), problems.join('\n'));
   });
 
-test('rejects patch_all: false beside an entry that selects all guests', () => {
-  assert.match(listProblems('guests: {patch_all: false, patch: {all: true}}').join(), /guests\.patch_all contradicts guests\.patch\.all/);
+test('converts patch_all: false to no entry', () => {
   assert.deepEqual(load('guests: {patch_all: false, patch: {all: false}}').guests.patch, { all: false });
   assert.deepEqual(load('guests: {patch_all: false}').guests.patch, {});
 });

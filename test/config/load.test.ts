@@ -103,8 +103,8 @@ machines:
   ],
   [
     'a node by its address',
-    'excluded_nodes: [192.0.2.11]\n',
-    ['/c.yaml:1:18: excluded_nodes must be the short name of a node, not "192.0.2.11"'],
+    'nodes: { 192.0.2.11: { patch: false } }\n',
+    ['/c.yaml:1:10: nodes.192.0.2.11: the key must be the short name of a node'],
   ],
   [
     'a run that would do nothing',
@@ -125,16 +125,7 @@ machines:
   ['a number where text belongs', 'ssh_user: 5\n', ['/c.yaml:1:11: ssh_user must be a user name, not 5']],
   ['a broken number', 'deadlines: {drain: 2.5}\n', ['/c.yaml:1:20: deadlines.drain must be a whole number, in minutes, not 2.5']],
   ['text where true or false belongs', 'return_guests: maybe\n', ['/c.yaml:1:16: return_guests must be true or false, not "maybe"']],
-  [
-    'a mapping where a list belongs',
-    'excluded_nodes: {pve1: yes}\n',
-    ['/c.yaml:1:17: excluded_nodes must be a list such as [pve1], not settings in { }'],
-  ],
-  [
-    'several values in one entry of a list',
-    'excluded_nodes: ["pve1, pve2"]\n',
-    ['/c.yaml:1:18: excluded_nodes must be the short name of a node, not "pve1, pve2": write a list: [pve1, pve2]'],
-  ],
+  ['a mapping where a list belongs', 'ssh_keys: {pve1: yes}\n', ['/c.yaml:1:11: ssh_keys must be a list, not settings in { }']],
   [
     'a fence around a config that was copied from a page: once',
     '```yaml\ndrain: auto\nlimits:\n  root_used_percent: 90\n```\n',
@@ -193,12 +184,11 @@ machines:
   ],
   ['a list that must not be empty', 'hold_paths: []\n', ['/c.yaml:1:13: hold_paths needs at least one entry']],
   ['a path that is not absolute', 'ssh_keys:\n  - id_rsa\n', ['/c.yaml:2:5: ssh_keys must be an absolute path, not "id_rsa"']],
-  ['a vmid that is none', 'guests:\n  by_vmid:\n    db: block\n', ['/c.yaml:3:5: guests.by_vmid.db: the key must be a VMID such as 110']],
   [
     'a policy that is none',
-    'guests:\n  by_vmid:\n    101: stop\n',
+    'guests:\n  policy:\n    101: stop\n',
     [
-      '/c.yaml:3:10: guests.by_vmid.101 must be one of migrate, migrate-with-disks, restart, migrate-or-shutdown, shutdown, leave, block, not "stop"',
+      '/c.yaml:3:10: guests.policy.101 must be one of migrate, migrate-with-disks, restart, migrate-or-shutdown, shutdown, leave, block, not "stop"',
     ],
   ],
   [
@@ -247,8 +237,10 @@ machines:
   ],
   [
     'a key without an end',
-    `guests: { by_vmid: { ${'1'.repeat(5000)}: migrate } }\n`,
-    [`/c.yaml:1:22: guests.by_vmid.${'1'.repeat(45)}… the key must be a VMID such as 110`],
+    `guests: { policy: { ${'1'.repeat(5000)}: migrate } }\n`,
+    [
+      `/c.yaml:1:21: guests.policy.${'1'.repeat(46)}… the key must be a VMID, the name of a guest, tag:NAME, pool:NAME, type:ct, type:vm or all`,
+    ],
   ],
   ['a list at the top', '- drain\n', ['/c.yaml:1:1: the configuration must be settings such as drain: always, not a list']],
   ['text at the top', 'drain\n', ['/c.yaml:1:1: the configuration must be settings such as drain: always, not "drain"']],
@@ -286,8 +278,8 @@ for (const text of [
   test(`reports invalid YAML without crashing: ${JSON.stringify(text)}`, () => assert.ok(problems(text).length > 0));
 
 test('reports a duplicate key even if one is in dotted notation', () => {
-  assert.deepEqual(problems('guests:\n  default: leave\nguests.default: shutdown\n'), [
-    '/c.yaml:3:1: default is defined twice (lines 2 and 3): remove one of them',
+  assert.deepEqual(problems('limits:\n  failed_nodes: 1\nlimits.failed_nodes: 2\n'), [
+    '/c.yaml:3:1: failed_nodes is defined twice (lines 2 and 3): remove one of them',
   ]);
 });
 
@@ -295,7 +287,7 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
   ['a file of comments alone, as it is shipped', '# ssh_user: root\n', {}],
   [
     'the keys of ProxPatch users',
-    'ssh_user: patch\nexcluded_nodes: [pve3]\ndeactivate_proxlb: true\n',
+    'ssh_user: patch\nnodes: { pve3: { patch: false } }\ndeactivate_proxlb: true\n',
     { ssh_user: 'patch', nodes: { pve3: { patch: false } }, deactivate_proxlb: true },
   ],
   [
@@ -336,7 +328,7 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
     'limits: {failed_nodes: 4}\n',
     { limits: { ...configSchema.parse({}).limits, failed_nodes: 4, extra_moves: 2 } },
   ],
-  ...['moves_at_once', 'moves_per_target', 'moves_to_one'].map((key): [string, string, object] => [
+  ...['moves_at_once', 'moves_per_target', 'moves_per_target'].map((key): [string, string, object] => [
     `${key} turns the extra moves off, even with its default value`,
     `limits: {${key}: 2}\n`,
     { limits: { ...configSchema.parse({}).limits, extra_moves: 0 } },
@@ -392,17 +384,20 @@ for (const [file, code, text] of unreadable)
     assert.deepEqual('problems' in loaded ? loaded.problems.map(formatConfigProblem) : [], [text]);
   });
 
-test('finds the position of a key, including list entries and keys that are not in the file', () => {
-  const loaded = parseConfigText('excluded_nodes:\n  - pve1\n  - pve9\nguests:\n  by_vmid:\n    999: block\n', '/c.yaml');
+test('finds the position of a key, including keys that are not in the file', () => {
+  const loaded = parseConfigText(
+    'nodes:\n  pve1: { patch: false }\n  pve9: { patch: false }\nguests:\n  policy:\n    999: block\n',
+    '/c.yaml',
+  );
   assert.ok('config' in loaded);
   assert.equal(formatConfigKeyWithLocation(loaded.config, ['nodes', 'pve9']), 'nodes.pve9 (/c.yaml:3)');
   assert.equal(formatConfigKeyWithLocation(loaded.config, ['guests', 'policy', '999']), 'guests.policy.999 (/c.yaml:6)');
-  assert.equal(formatConfigKeyWithLocation(loaded.config, ['guests', 'policy', 'all']), 'guests.policy.all (/c.yaml:5)');
+  assert.equal(formatConfigKeyWithLocation(loaded.config, ['guests', 'policy', 'all']), 'guests.policy.all (/c.yaml:6)');
   assert.equal(formatConfigKeyWithLocation(config(), ['guests', 'policy', 'all']), 'guests.policy.all');
 });
 
 test('reports a policy that matches no guest, an unknown node and an impossible reserve with their lines', () => {
-  const text = 'excluded_nodes: [pve9]\nlimits:\n  memory_reserve_percent: 90\nguests:\n  by_vmid:\n    999: block\n';
+  const text = 'nodes: { pve9: { patch: false } }\nlimits:\n  memory_reserve_percent: 90\nguests:\n  policy:\n    999: block\n';
   const loaded = parseConfigText(text, '/c.yaml');
   assert.ok('config' in loaded);
   const seen = clusterState({ guests: [guest(101, { memoryBytes: knownValue(16 * gib) })] });
@@ -418,7 +413,7 @@ test('reports a policy that matches no guest, an unknown node and an impossible 
 });
 
 test('reports conflicting tags with both lines', () => {
-  const loaded = parseConfigText('guests:\n  by_tag:\n    web: migrate\n    db: shutdown\n', '/c.yaml');
+  const loaded = parseConfigText('guests:\n  policy:\n    tag:web: migrate\n    tag:db: shutdown\n', '/c.yaml');
   assert.ok('config' in loaded);
   const findings = runPreflightChecks(clusterState({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
   assert.equal(

@@ -36,7 +36,7 @@ const spellings: readonly (readonly [text: string, nodes: Config['nodes']])[] = 
   ['nodes.pve2.reboot: never\nnodes.pve2.patch: no', { pve2: { reboot: 'never', patch: false } }],
   ['nodes: { pve2: { reboot: off } }\nnodes: { pve2: { ssh_port: "2222" } }', { pve2: { reboot: 'never', ssh_port: 2222 } }],
   ['nodes: [{ name: pve2, reboot: Never }]', { pve2: { reboot: 'never' } }],
-  ['nodes: { pve2.example.org: { reboot: never } }\nexcluded_nodes: [pve2]', { pve2: { reboot: 'never', patch: false } }],
+  ['nodes: { pve2.example.org: { reboot: never } }\nnodes: { pve2: { patch: false } }', { pve2: { reboot: 'never', patch: false } }],
   ['excluded_nodes: pve1, pve2\nnever_migrate_to: [pve2]', { pve1: { patch: false }, pve2: { patch: false, receive_guests: false } }],
   ['reboot_by_node: { pve1: kexec }\nssh_port_by_node.pve1: 2222', { pve1: { reboot_by: 'quick', ssh_port: 2222 } }],
   ['upgrade_also: [pve-*]\nnodes.pve2.upgrade: security', { pve2: { upgrade: 'security' } }],
@@ -56,7 +56,7 @@ const mistakes: readonly (readonly [text: string, problem: RegExp])[] = [
   ['nodes: { pve2: { upgrade: none } }', /to install nothing on this node, write patch: false/],
   ['nodes: { 192.0.2.2: { reboot: never } }', /the key must be the short name of a node/],
   ['upgrade: none\nnodes.pve2.upgrade: full', /^\/c.yaml:2:\d+: nodes.pve2.upgrade has no effect with upgrade: none/],
-  ['excluded_nodes: [pve2]\nnodes.pve2.patch: true', /^\/c.yaml:1:\d+: excluded_nodes contradicts nodes.pve2.patch/],
+  ['nodes: { pve2: { patch: false } }\nnodes.pve2.patch: true', /^\/c.yaml:2:\d+: patch is defined twice/],
   ['nodes: { pve2: { reboot: never }, pve2.lan: { reboot: always } }', /nodes.pve2.lan.reboot contradicts nodes.pve2.reboot/],
   ['nodes.pve2.reboot: never\nnodes.pve2.reboot: always', /^\/c.yaml:2:\d+: .*reboot/],
 ];

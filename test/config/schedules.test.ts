@@ -44,7 +44,7 @@ test('accepts the short forms of the top-level keys', () => {
 for (const [title, text, expected] of [
   ['a duplicate name', `${nightly}  nightly:\n    schedule: daily 04:00\n`, /^c:4:3: .*nightly is defined twice \(lines 2 and/],
   ['a duplicate name in a repeated section', `${nightly}${nightly}`, /^c:5:3: .*nightly is defined twice \(lines 2 and/],
-  ['the name of the top-level schedule', 'schedules:\n  default: { schedule: daily 03:00 }', /^c:2:\d+: .*choose another name/],
+  ['a setting of the default schedule', 'schedules:\n  default: { schedule: daily 03:00, targets: 110 }', /^c:2:\d+: .*another name/],
   ['a name that is a path', 'schedules:\n  ../runs: { schedule: daily 03:00 }', /^c:2:\d+: .*lower-case letters/],
   ['missing times', 'schedules:\n  nightly: { targets: 110 }', /^c:2:\d+: schedules\.nightly\.schedule is missing/],
   ['a time without days', 'schedules:\n  nightly:\n    schedule: "03:00"', /^c:3:\d+: .*for every day write: daily 03:00/],

@@ -56,7 +56,7 @@ const listUpdateCommands = ({ log }: World) =>
 async function setUpWeeklyRun(reader: TaskReader): Promise<() => readonly string[]> {
   const [, topic] = await reader.follow(1);
   const [summary = ''] = await reader.follow(2);
-  assert.match(summary, /Runs start: Sun\w* (at )?04:00/);
+  assert.match(summary, /Schedule \w+ starts: Sun\w* (at )?04:00/);
   await reader.follow(3);
   assert.equal(reader.isTimerOn, true);
   const program = await reader.open();

@@ -1,6 +1,7 @@
 /** Runs engine code with a real run context and journal, on the simulator's ports and virtual clock. */
 import assert from 'node:assert/strict';
 import { parse as parseYaml } from 'yaml';
+import { withUpgradedState } from '../../src/upgrade/state-files.ts';
 import { CallFaultInjector } from '../../sim/runtime/call-faults.ts';
 import { SimHttp } from '../../sim/runtime/http.ts';
 import { createSimHttpRouter, createSimNet } from '../../sim/runtime/net.ts';
@@ -285,13 +286,16 @@ export class EngineHarness {
 export async function runInlineScenario(yaml: string): Promise<ScenarioResult & { readonly events: readonly RunEvent[] }> {
   const events: RunEvent[] = [];
   const result = await runScenario(parseScenario(yaml, 'inline scenario'), (ports, processContext) =>
-    runProxrollAgent(ports, {
-      ...processContext,
-      onEvent: (event, line) => {
-        events.push(event);
-        processContext.onEvent(event, line);
+    runProxrollAgent(
+      { ...ports, store: withUpgradedState(ports.store) },
+      {
+        ...processContext,
+        onEvent: (event, line) => {
+          events.push(event);
+          processContext.onEvent(event, line);
+        },
       },
-    }),
+    ),
   );
   assert.deepEqual(result.problems, []);
   return { ...result, events };

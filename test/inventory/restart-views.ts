@@ -1,7 +1,6 @@
 /** Reads which machines need a restart from every view, and from the simulated machines themselves. */
 import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { assessInventory } from '../../src/model/inventory/status.ts';
-import type { Plan } from '../../src/model/plan/plan.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
 
 /** The simulator keeps every upgraded library in memory until the next boot. `libxml2` fixes nothing, and `curl` is not running. */
@@ -30,7 +29,12 @@ export async function readRestartViews({ program, guests }: ViewedCluster): Prom
   const assessed = stored.known ? assessInventory(stored.value, program.clock.now()).rows : [];
   const { machines } = await readJson<{ machines: readonly { title: string; status: string }[] }>('updates');
   const listed = await readJson<readonly { vmid: number; restartDue?: boolean }[]>('guests');
-  const { plan } = await readJson<{ plan: Pick<Plan, 'machines'> & { left: Plan['skippedMachines'] } }>('plan');
+  const { plan } = await readJson<{
+    plan: {
+      machines?: readonly { machine: string; steps: readonly { kind: string }[] }[];
+      skippedMachines: readonly { subject: string; reason: string }[];
+    };
+  }>('plan');
   const samples = (await program.calls(['metrics'])).out.split('\n').filter((line) => line.endsWith(' 1'));
   const hasSample = (title: string, name: RegExp) => samples.some((line) => name.test(line) && line.includes(`="${title}"`));
   const views: Readonly<Record<string, (title: string) => boolean>> = {
@@ -41,8 +45,9 @@ export async function readRestartViews({ program, guests }: ViewedCluster): Prom
         ? checked.includes(`${title} needs a reboot`)
         : listed.some(({ vmid, restartDue }) => title.includes(` ${vmid} `) && restartDue === true),
     plan: (title) =>
-      plan.left.some(({ subject, why }) => subject === title && /(reboot|restart) is due .*; next: |the restart that is due/.test(why)) ||
-      (plan.machines ?? []).some(({ node, steps }) => node === title && steps.some(({ kind }) => kind === 'guests:restart')),
+      plan.skippedMachines.some(
+        ({ subject, reason }) => subject === title && /(reboot|restart) is due .*; next: |the restart that is due/.test(reason),
+      ) || (plan.machines ?? []).some(({ machine, steps }) => machine === title && steps.some(({ kind }) => kind === 'guests:restart')),
     'the restart metrics': (title) => hasSample(title, /^proxroll_(machine_restart_due|node_reboot_due)\{/),
     'the status metric': (title) => hasSample(title, /^proxroll_update_status\{.*status="restart-needed"/),
   };

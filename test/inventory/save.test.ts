@@ -26,7 +26,7 @@ async function refreshGuests(count: number, packages: number, cves: number) {
   const guest = { kind: 'lxc', on: 'pve1', memoryBytes: 2 ** 28, inside: { pending } } as const;
   const guests = Object.fromEntries(Array.from({ length: count }, (_, index) => [1000 + index, { ...guest, name: `g${index}` }]));
   const world = { name: 'prod', nodes: { pve1: {}, pve2: {}, pve3: {} }, guests };
-  const program = await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'guests.patch_all: true' });
+  const program = await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'guests.patch.all: true' });
   const { out } = await program.calls(['updates', '--refresh']);
   return { out: out.replaceAll(/\s+/g, ' '), bytes: program.disk.files.get(inventoryPath)?.length ?? Number.NaN };
 }

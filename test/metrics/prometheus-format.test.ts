@@ -99,7 +99,7 @@ const due = clusterState({
 });
 const unplanned: readonly [which: string, config: object, isScheduled: boolean, left: readonly string[]][] = [
   ['on a node that is on hold', {}, true, ['pve2']],
-  ['on a node that is excluded', { excluded_nodes: ['pve1'] }, true, ['pve1', 'pve2']],
+  ['on a node that is excluded', { nodes: { pve1: { patch: false } } }, true, ['pve1', 'pve2']],
   ['where nodes are never rebooted', { reboot: 'never' }, true, ['pve1', 'pve2']],
   [
     'where only guests have a schedule',
@@ -114,7 +114,7 @@ const unplanned: readonly [which: string, config: object, isScheduled: boolean, 
 for (const [which, config, isScheduled, left] of unplanned)
   test(`exports a required reboot that no run will perform: ${which}`, async () => {
     const coming = forecastNextRun(
-      { stages: patchRunStages, config: configSchema.parse({ guests: { default: 'shutdown' }, ...config }) },
+      { stages: patchRunStages, config: configSchema.parse({ guests: { policy: { all: 'shutdown' } }, ...config }) },
       due,
       isScheduled,
     );
@@ -160,7 +160,6 @@ test('exports the pending updates of each node, and none for an unreachable node
     lines.flatMap((line) => (line.includes(`node="${node}"`) ? [line.replace(/node="\w+",|,?cluster="\w+"/g, '')] : []));
   assert.deepEqual(of('pve1'), [
     'proxroll_node_reachable{} 1',
-    'proxroll_node_answers{} 1',
     'proxroll_node_reboot_due{reason="kernel"} 0',
     'proxroll_node_reboot_due{reason="system"} 1',
     `proxroll_node_reboot_due_since_timestamp_seconds{} ${at(500) / 1000}`,
@@ -170,7 +169,7 @@ test('exports the pending updates of each node, and none for an unreachable node
     'proxroll_node_hold{} 0',
   ]);
   assert.ok(of('pve2').includes('proxroll_node_hold{} 1'));
-  assert.deepEqual(of('pve3'), ['proxroll_node_reachable{} 0', 'proxroll_node_answers{} 0']);
+  assert.deepEqual(of('pve3'), ['proxroll_node_reachable{} 0']);
 });
 
 test('keeps the start time of a condition across checks and outages until the condition ends', () => {

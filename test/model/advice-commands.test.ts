@@ -10,10 +10,10 @@ import type { Command } from 'commander';
 import type { CliEnvironment } from '../../src/cli/interfaces.ts';
 import { buildCliProgram } from '../../src/cli/program.ts';
 import { CliSession } from '../../src/cli/session.ts';
-import { markOldAdvice } from '../../src/compat/old-advice.ts';
+import { markOldAdvice } from '../../src/upgrade/advice/old-advice.ts';
 import { listApparentCommands } from '../support/apparent-commands.ts';
-import { requiredArguments } from '../../src/compat/command-syntax.ts';
-import { findCommandSpans } from '../../src/compat/find-commands.ts';
+import { requiredArguments } from '../../src/upgrade/advice/command-syntax.ts';
+import { findCommandSpans } from '../../src/upgrade/advice/find-commands.ts';
 import { wrapWithIndent } from '../../src/report/terminal/text-layout.ts';
 import { listSourceStrings, placeholder } from '../support/source-strings.ts';
 import { listCommands, rich } from '../../src/model/text/rich-text.ts';
@@ -23,7 +23,7 @@ const distinct = (texts: readonly string[]) => [...new Set(texts)];
 
 /** These files hold scripts that proxroll runs, HTML, reference text, patterns, word lists, or commands that are never part of a sentence. */
 const withoutAdvice =
-  /^src\/(adapters|web|config\/sections)\/|\/clients\/|(release-upgrade\/steps|find-commands|command-syntax|public-words)\.ts$/;
+  /^src\/(adapters|web|config\/sections)\/|\/clients\/|(release-upgrade\/steps|find-commands|command-syntax|public-words|retired-words)\.ts$/;
 const sourceStrings = listSourceStrings();
 const markedCommands = sourceStrings.flatMap(({ tag, text }) => (tag === 'cmd' ? text.replaceAll(placeholder, '9') : []));
 const sourceMessages = distinct(

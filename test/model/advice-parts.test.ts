@@ -5,7 +5,7 @@ import { splitAdvice } from '../../src/model/text/advice-parts.ts';
 import { posixQuoteAll } from '../../src/model/text/posix-quote.ts';
 import { wrapText, wrapWithIndent } from '../../src/report/terminal/text-layout.ts';
 import { assertProperty } from '../support/property.ts';
-import { markOldAdvice } from '../../src/compat/old-advice.ts';
+import { markOldAdvice } from '../../src/upgrade/advice/old-advice.ts';
 import { cmd, listCommands, rich } from '../../src/model/text/rich-text.ts';
 
 /** Each expected part is a line, and a command is marked with `$`. */

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
+import { withUpgradedState } from '../../src/upgrade/state-files.ts';
+import { writeInventory } from '../../src/engine/inventory/inventory-file.ts';
+import { SimDisk } from '../../sim/runtime/store.ts';
 import type { InventoryRow } from '../../src/model/inventory/inventory.ts';
-import { findUnpatchedGuests, migrateKnownVmids } from '../../src/notifications/unpatched-guests.ts';
+import { findUnpatchedGuests } from '../../src/notifications/unpatched-guests.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { buildContainer } from '../engine/records/nightly-site.ts';
 
@@ -50,9 +54,16 @@ test('mentions no guest that is deleted, stopped, nameless during a restore, or 
   assert.deepEqual(listMentions([windows], [{ ...docker, readError: 'no answer' }], [windows]), ['', '', '']);
 });
 
-test('knows the guests whose VMIDs an earlier release has stored', () => {
+test('knows the guests whose VMIDs an earlier release has stored', async () => {
   const rows = [wiki, buildRow(101, 'old', bare), buildRow(102, 'cloud', bare)];
-  const { added } = findUnpatchedGuests(migrateKnownVmids([100, 101], rows), rows);
+  const clock = new VirtualClock();
+  const store = new SimDisk(clock).open();
+  await clock.drive(writeInventory(store, { refreshedAtMs: 1, rows, history: [] }));
+  await clock.drive(store.write('exposure-alerts.json', '{"reported":[],"knownVmids":[100,101],"refreshedAtMs":1}'));
+  const { knownGuests } = JSON.parse((await withUpgradedState(store).read('exposure-alerts.json')) ?? '') as ReturnType<
+    typeof findUnpatchedGuests
+  >;
+  const { added } = findUnpatchedGuests(knownGuests, rows);
   assert.deepEqual(
     added.map(({ name }) => name),
     ['cloud'],

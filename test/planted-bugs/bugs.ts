@@ -173,7 +173,7 @@ guests: { 103: { ha: { state: started }, config: { uid: aaaabbbbccccddddeeee } }
     invariant: 24,
     bug: 'a running VM counts as one whose guest agent answers',
     scenario: `${threeNodeScenario}guests: { 102: { storage: local, config: { agent: '1' }, inside: { answers-after: 3h } } }
-config: { guests: { default: shutdown } }`,
+config: { guests: { policy: { all: shutdown } } }`,
     ports: (real) => ({
       ...real,
       shell: {
@@ -194,7 +194,7 @@ config: { guests: { default: shutdown } }`,
     bug: 'the guest behind the address of a storage server is not looked for',
     scenario: `${threeNodeScenario}storages: { tank: { type: nfs, served-by: 110 } }
 guests: { 110: { name: truenas, on: pve2, storage: local }, 101: { storage: tank } }
-config: { guests: { by_vmid: { 110: shutdown } } }`,
+config: { guests: { policy: { 110: shutdown } } }`,
     ports: (real) => withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.includes('/proc/net/arp') ? '' : stdout)),
   },
   {
@@ -296,7 +296,7 @@ nodes: { pve2: { shutdown-time: 5m, ${libraryUpdate} }, pve3: { shutdown-time: 5
       store: new Proxy(real.store, {
         get: (store, key) => {
           if (key === 'append')
-            return (path: string, text: string) => (text.includes('"loan.taken"') ? Promise.resolve() : store.append(path, text));
+            return (path: string, text: string) => (text.includes('"change.made"') ? Promise.resolve() : store.append(path, text));
           const value: unknown = Reflect.get(store, key);
           return typeof value === 'function' ? (value.bind(store) as unknown) : value;
         },
@@ -588,7 +588,7 @@ config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
   {
     invariant: 18,
     bug: 'a guest that is shut down for the reboot is down for the upgrade as well',
-    scenario: `${threeNodeScenario}config: { guests: { by_vmid: { '102': shutdown } } }`,
+    scenario: `${threeNodeScenario}config: { guests: { policy: { '102': shutdown } } }`,
     handlers: (real) => ({
       drain: {
         ...real.drain,

@@ -144,7 +144,7 @@ config: { nodes: { pve1: { reboot: never } } }`,
     invariant: 47,
     bug: 'the guest that is the gateway to the quorum device is not looked for',
     scenario: `world: two-nodes\nown-node: pve2\ndue: [pve1]\nquorum: { qdevice: {} }\nroutes: [{ through: 101, to: qdevice }]
-config: { guests: { by_vmid: { 101: leave } } }`,
+config: { guests: { policy: { 101: leave } } }`,
     ports: (real) => withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.includes('/proc/net/arp') ? '' : stdout)),
     hours: 1,
   },
@@ -243,7 +243,7 @@ do: [{ when: pve/pve2/drain done, guest: 130, restarts-without: storages }]`,
     bug: 'a DNS server is shut down while a drain has stopped the other one',
     scenario: `${oneNodeDue}guests: { 110: { name: dns1, on: pve2, ${dnsServer} }, 111: { name: dns2, on: pve3, ${dnsServer} } }
 nodes: { pve1: { files: { /etc/resolv.conf: "nameserver 10.98.0.110\\nnameserver 10.98.0.111\\n" } } }
-config: { guests: { by_vmid: { 110: shutdown, 111: shutdown } } }`,
+config: { guests: { policy: { 110: shutdown, 111: shutdown } } }`,
     ports: withStrayCommand({ before: /systemctl reboot/, on: 'pve3', argv: ['pct', 'shutdown', '111'] }),
   },
   {
@@ -323,7 +323,7 @@ config: { timer: approved-plans, guests: { patch: { app: { snapshot: true } } } 
   {
     invariant: 36,
     bug: 'a guest on another node is shut down although the confirmed plan does not name it',
-    scenario: `${oneNodeDue}approved: shown\nconfig: { guests: { by_vmid: { 103: shutdown } } }`,
+    scenario: `${oneNodeDue}approved: shown\nconfig: { guests: { policy: { 103: shutdown } } }`,
     ports: withStrayCommand({ before: migration, on: 'pve3', argv: ['qm', 'shutdown', '103'] }),
   },
   {
@@ -379,13 +379,13 @@ do: [{ when: pve/pve2/reboot acting, alertmanager: receives, alert: DiskFailing,
   {
     invariant: 40,
     bug: 'a guest is stopped forcibly instead of being shut down',
-    scenario: `${oneNodeDue}config: { guests: { by_vmid: { 102: shutdown } } }`,
+    scenario: `${oneNodeDue}config: { guests: { policy: { 102: shutdown } } }`,
     ports: withStrayCommand({ before: /qm shutdown 102/, on: 'pve2', argv: ['qm', 'stop', '102'] }),
   },
   {
     invariant: 41,
     bug: 'a guest that is to be shut down is migrated with its local disk',
-    scenario: `${oneNodeDue}guests: { 102: { storage: local } }\nconfig: { guests: { by_vmid: { 102: shutdown } } }`,
+    scenario: `${oneNodeDue}guests: { 102: { storage: local } }\nconfig: { guests: { policy: { 102: shutdown } } }`,
     ports: withStrayCommand({ before: download, on: 'pve2', argv: ['qm', 'migrate', '102', 'pve3', '--online', '--with-local-disks'] }),
   },
   {

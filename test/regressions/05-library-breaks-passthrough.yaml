@@ -12,7 +12,7 @@ guests:
   101: { config: { hostpci0: '0000:01:00.0' } }
   102: { config: { hostpci0: '0000:01:00.0' } }
   103: { config: { hostpci0: '0000:01:00.0' } }
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 do:
   - { when: start, regression: guests-do-not-start, package: libpve-common-perl, version: 8.2.6, guests: [101, 102, 103] }
 expect: { run: finished, guests: { each: { running: true } } }

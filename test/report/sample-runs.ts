@@ -7,7 +7,7 @@ import { fiveNodeWorld, packageSets } from '../../sim/world/presets.ts';
 import { simulateRunForReport } from './simulated-run.ts';
 
 /** One guest has its disk on local storage, so the configuration allows stopping it. */
-const config = { guests: { by_vmid: { '111': 'shutdown' } } };
+const config = { guests: { policy: { '111': 'shutdown' } } };
 
 let finished: Promise<readonly JournalEntry[]> | undefined;
 

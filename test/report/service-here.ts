@@ -21,7 +21,7 @@ import { patchRunStages } from '../../src/stages/index.ts';
 process.on('SIGINT', () => undefined);
 
 const [folder = '', speed = '60', earlier = ''] = process.argv.slice(2);
-const config = configSchema.parse({ guests: { by_vmid: { '111': 'shutdown' } } });
+const config = configSchema.parse({ guests: { policy: { '111': 'shutdown' } } });
 /** Nothing is due on it, so its process lives through the whole run. */
 const ownNode = 'pve5';
 const startMs = Date.UTC(2026, 2, 1, 4);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { emptyPackageSet } from '../../src/model/packages/package-set.ts';
 import { getNoUpgradeSkipReason, type Plan } from '../../src/model/plan/plan.ts';
-import { restoreSkipCauses } from '../../src/compat/turn-notes.ts';
+import { restoreSkipCauses } from '../../src/upgrade/journals/turn-notes.ts';
 import { formatPlan, formatPlanSummary } from '../../src/report/plan/plan.ts';
 import { cmd } from '../../src/model/text/rich-text.ts';
 

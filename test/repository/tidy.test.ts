@@ -37,7 +37,7 @@ function withoutComments(text: string): string {
 const sources = ['src', 'sim'].flatMap(readSources);
 const outside = ['test', 'lab', 'bench', 'docgen'].flatMap(readSources);
 
-const foundation = ['src/model/', 'src/compat/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'];
+const foundation = ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'];
 const output = ['src/report/', 'src/logging/', 'src/notifications/', 'src/metrics/'];
 const runState = [
   'src/engine/journal/run-state.ts',
@@ -56,12 +56,12 @@ const runState = [
 /** Lists what each folder may import besides itself. A path that ends in `.ts` allows only that file. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'src/model/': [],
-  'src/compat/': ['src/model/'],
+  'src/upgrade/': [...foundation, 'src/engine/', 'src/stages/', 'src/inventory/', 'src/notifications/'],
   'src/ports/': ['src/model/'],
   'src/config/': ['src/model/'],
-  'src/clients/': ['src/model/', 'src/compat/', 'src/ports/'],
+  'src/clients/': ['src/model/', 'src/ports/'],
   // Gates are pure decisions, so they see no port and no client.
-  'src/gates/': ['src/model/', 'src/compat/', 'src/config/'],
+  'src/gates/': ['src/model/', 'src/config/'],
   // The engine gets its stages as a parameter.
   'src/engine/': foundation,
   // Stages use the estimates that users see to decide whether a turn fits into a maintenance window.
@@ -93,10 +93,43 @@ for (const [folder, others] of Object.entries(allowedImports))
     const wrong = sources
       .filter((source) => source.path.startsWith(folder) && !mayPlaySimulator(source.path))
       .flatMap((source) =>
-        source.imports.filter((path) => !allowed.some((start) => path.startsWith(start))).map((path) => `${source.path} imports ${path}`),
+        source.imports
+          .filter((path) => ![...allowed, 'src/upgrade/'].some((start) => path.startsWith(start)))
+          .map((path) => `${source.path} imports ${path}`),
       );
     assert.deepEqual(wrong, []);
   });
+
+test('only the places where stored data comes in call src/upgrade/', () => {
+  const callers = sources.filter(
+    ({ path, imports }) => !path.startsWith('src/upgrade/') && imports.some((one) => one.startsWith('src/upgrade/')),
+  );
+  assert.deepEqual(callers.map(({ path }) => path).sort(), [
+    'sim/operator/interpret.ts',
+    'sim/rehearsal/rehearse.ts',
+    'src/cli/actions/inventory-actions.ts',
+    'src/clients/proxmox/cluster/rejections.ts',
+    'src/config/load.ts',
+    'src/connect.ts',
+    'src/engine/journal/journal.ts',
+    'src/engine/stored-runs/run-retention.ts',
+    'src/main.ts',
+    'src/page-main.ts',
+    'src/report/bundle/public-fields.ts',
+    'src/report/bundle/public-words.ts',
+    'src/stages/pve/discovery/kernels/lead-node.ts',
+  ]);
+});
+
+test('no source file outside src/upgrade/ names a release', () => {
+  const naming = sources
+    .filter(({ path }) => path.startsWith('src/') && !path.startsWith('src/upgrade/'))
+    .filter(({ path }) => /(?<![\d.])0\.[1-9]\d?\.0(?!\.?\d)/.test(readFileSync(join(root, path), 'utf8')));
+  assert.deepEqual(
+    naming.map(({ path }) => path),
+    [],
+  );
+});
 
 const engineAndStages = sources.filter(({ path }) => /^src\/(engine|stages)\//.test(path));
 

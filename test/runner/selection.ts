@@ -41,7 +41,7 @@ const heavyFixturePattern = /\blaunchBrowser\(|\bSshd\.start\(|\bsiteNames\b|['"
 const extraNeedsPattern = /\bprocess\.getuid\b|\bwithoutSshd\b|\b(missing|skipUnlessInstalled)\((?!'(jq|curl|dpkg|apt-get)')/;
 
 /** Matches the source of a test file that may read the manual. */
-const manualPattern = /README|CHANGELOG|\.md\b|docs\/|docgen\/|public-interface/;
+const manualPattern = /README|CHANGELOG|\.md\b|docs\/|docgen\//;
 
 /** Returns true for a file of `./build.sh test`. The others are in the slow tier, apart from `releaseOnlyPaths`. */
 export function isInQuickTier({ path, source, seconds = assumedSeconds }: TestFile): boolean {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createArgvMask, createShellCodeMask } from '../../src/model/secrets/echoed-arguments.ts';
-import { maskOldDocument } from '../../src/compat/old-documents.ts';
+import { maskOldDocument } from '../../src/upgrade/journals/old-documents.ts';
 import { describeArgv, describeShellCode, describeUrl, isShortened } from '../../src/model/secrets/public-form.ts';
 import { GrowingRedactor, redactLikelySecrets } from '../../src/model/secrets/redact.ts';
 

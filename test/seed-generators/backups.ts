@@ -17,7 +17,7 @@ export function addBackupSettings(drawn: SeedWorld, stream: RandomStream, drawSy
   const added = addedVmids
     .slice(0, 1 + stream.int(2))
     .map((vmid) => [vmid, drawContainer(vmid, stream.pick(Object.keys(world.nodes)), storage, stream, drawSystem(stream))] as const);
-  const written = config['guests'] as { readonly patch?: Entries; readonly by_vmid?: object };
+  const written = config['guests'] as { readonly patch?: Entries; readonly policy?: object };
   const change = (entries: Entries = {}, isGuest: (entry: object) => boolean): Entries =>
     Object.fromEntries(
       Object.entries(entries).map(([key, entry]) => [
@@ -27,7 +27,7 @@ export function addBackupSettings(drawn: SeedWorld, stream: RandomStream, drawSy
     );
   const guests = {
     ...written,
-    by_vmid: { ...written.by_vmid, ...Object.fromEntries(added.map(([vmid]) => [vmid, 'shutdown'])) },
+    policy: { ...written.policy, ...Object.fromEntries(added.map(([vmid]) => [vmid, 'shutdown'])) },
     patch: {
       ...change(written.patch, (entry) => typeof entry === 'object'),
       ...Object.fromEntries(added.map(([vmid, { name }]) => [vmid, { name, ...drawSettings(storage, stream) }])),

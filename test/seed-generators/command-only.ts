@@ -21,7 +21,7 @@ export function leaveToUpdateCommands(drawn: SeedWorld, stream: RandomStream): S
     return { ...os, system: stream.pick(systems), updateCommand };
   };
   const convert = (entry: Entry | string, vmid: number | undefined): Entry | string => {
-    if (typeof entry === 'string' || (entry.kind ?? 'linux') !== 'linux' || !stream.chance(0.6)) return entry;
+    if (typeof entry !== 'object' || (entry.kind ?? 'linux') !== 'linux' || !stream.chance(0.6)) return entry;
     const [guest, host] = [guests[vmid ?? 0], machines[entry.host ?? '']];
     const os = guest?.inside ?? host;
     if (os === undefined) return entry;

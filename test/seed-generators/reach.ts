@@ -4,7 +4,7 @@ import { configSchema } from '../../src/config/schema.ts';
 import { pauseCodes } from '../../src/model/run/pause.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
 import type { ScenarioResult } from '../../sim/scenario/runner.ts';
-import { listJsonSchemaKeys, listScenarioKeys } from '../compatibility/scenario-keys.ts';
+import { listJsonSchemaKeys, listScenarioKeys } from './scenario-keys.ts';
 
 const categories = ['config keys', 'operator actions', 'step kinds', 'pause codes'] as const;
 

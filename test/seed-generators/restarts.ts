@@ -40,7 +40,9 @@ type Entries = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 export function restartAfterEveryUpgrade(drawn: SeedWorld, stream: RandomStream): SeedWorld {
   const { guests, machines } = drawn.config as { readonly guests: { readonly patch?: Entries }; readonly machines?: Entries };
   const addSetting = (entries: Entries): Entries =>
-    mapValues(entries, (entry) => (entry['kind'] !== 'unifi' && stream.chance(0.7) ? { reboot: 'always', ...entry } : entry));
+    mapValues(entries, (entry) =>
+      typeof entry === 'object' && entry['kind'] !== 'unifi' && stream.chance(0.7) ? { reboot: 'always', ...entry } : entry,
+    );
   const config = {
     ...drawn.config,
     ...(guests.patch && { guests: { ...guests, patch: addSetting(guests.patch) } }),

@@ -137,11 +137,15 @@ function drawHooks(seed: number, world: WorldSpec, ownNode: string): { readonly 
     files[`/usr/local/sbin/${name}`] = `#!/bin/sh\n${stream.pick(['true', 'sleep 20', 'sleep 600 &', 'sleep 780', once(75), once(1)])}\n`;
     return `/usr/local/sbin/${name}`;
   };
+  const drawSelectors = (): object => {
+    const tags = stream.chance(0.3) ? ['tag:odd', 'tag:patch'] : [];
+    const { only = [] }: { readonly only?: readonly string[] } = drawHookSelectors(new SeededRandom(seed).stream('hook selectors'));
+    return only.length + tags.length === 0 ? {} : { only: [...new Set([...only, ...tags])] };
+  };
   const drawLimits = (scope: string): object => ({
     ...(stream.chance(0.3) ? { timeout_minutes: 20, retry_minutes: 5 } : {}),
     ...(scope === 'nodes' && stream.chance(0.3) ? { only: [stream.pick(Object.keys(world.nodes))] } : {}),
-    ...(scope === 'guests' && stream.chance(0.3) ? { tags: ['odd', 'patch'] } : {}),
-    ...(scope === 'guests' ? drawHookSelectors(new SeededRandom(seed).stream('hook selectors')) : {}),
+    ...(scope === 'guests' ? drawSelectors() : {}),
   });
   const scopes = stream.shuffled(['run', 'nodes', 'guests', 'machines']).slice(0, 1 + stream.int(4));
   const hooks = Object.fromEntries(

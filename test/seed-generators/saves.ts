@@ -35,7 +35,7 @@ export function addGuestToSave(drawn: SeedWorld, stream: RandomStream): SeedWorl
       config: { mp0 },
     };
   }
-  const written = config['guests'] as { readonly patch?: object; readonly by_vmid?: object };
+  const written = config['guests'] as { readonly patch?: object; readonly policy?: object };
   const entry = { name: 'shop', snapshot: stream.pick([true, 'if-possible']), ...(stream.chance(0.6) ? { backup: 'vault' } : {}) };
   return {
     ...drawn,
@@ -48,7 +48,7 @@ export function addGuestToSave(drawn: SeedWorld, stream: RandomStream): SeedWorl
       ...config,
       guests: {
         ...written,
-        by_vmid: { ...written.by_vmid, ...Object.fromEntries(Object.keys(guests).map((vmid) => [vmid, 'shutdown'])) },
+        policy: { ...written.policy, ...Object.fromEntries(Object.keys(guests).map((vmid) => [vmid, 'shutdown'])) },
         patch: { ...written.patch, [brokenVmid]: entry },
       },
     },

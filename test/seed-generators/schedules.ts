@@ -44,15 +44,15 @@ export function serializeSchedulesSeed(seed: number): string {
   const nodes = Object.keys(world.nodes);
   const names = ['first', 'second', 'third'].slice(0, stream.pick([2, 2, 3]));
   const schedules = Object.fromEntries(names.map((name) => [name, drawSchedule(stream, world)]));
+  const unnamed = stream.chance(0.3) ? { default: { schedule: drawTime(stream) } } : {};
   const config = {
     time_zone: 'UTC',
-    ...(stream.chance(0.3) ? { schedule: drawTime(stream) } : {}),
     ...(stream.chance(0.2) ? { nodes: { [stream.pick(nodes)]: { upgrade: stream.pick(['full', 'security']) } } } : {}),
     guests: {
       ...(nodes.length === 1 ? { policy: { all: 'shutdown' } } : {}),
       patch: { all: stream.pick<unknown>([true, true, { upgrade: 'full', reboot: 'when-needed' }]) },
     },
-    schedules,
+    schedules: { ...unnamed, ...schedules },
   };
   const actions = drawEvents(random.stream('schedules events'), world, config);
   const file = {

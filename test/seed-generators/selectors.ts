@@ -7,13 +7,8 @@ type Entries<Value = unknown> = Readonly<Record<string, Value>>;
 type Guests = Entries<GuestSpec>;
 
 interface WrittenGuests {
-  readonly default?: string;
-  readonly by_tag?: Entries<string>;
-  readonly by_vmid?: Entries<string>;
-  readonly patch?: Entries<string | Entries>;
-  readonly patch_all?: boolean;
-  readonly patch_tags?: readonly string[];
-  readonly never_patch_tags?: readonly string[];
+  readonly policy?: Entries<string>;
+  readonly patch?: Entries<string | boolean | Entries>;
 }
 
 export function useSelectors(drawn: SeedWorld, stream: RandomStream): SeedWorld {
@@ -51,31 +46,25 @@ function drawOwnKey(vmid: string, guests: Guests, stream: RandomStream): string 
 
 /** Every guest can be shut down, so the added entries rarely block a run. */
 function drawPolicies(written: WrittenGuests, guests: Guests, stream: RandomStream): Entries<string> {
-  const usual = written.default ?? 'migrate';
+  const { all: usual = 'migrate', ...others } = written.policy ?? {};
   return {
     ...stream.pick([{ all: usual }, { all: 'block', 'type:vm': usual, 'type:ct': usual }, { all: usual, 'type:ct': 'shutdown' }]),
     ...(stream.chance(0.5) ? { 'pool:lab': 'shutdown', 'tag:red': usual } : {}),
     ...(stream.chance(0.3) ? { 'tag:blue': 'shutdown' } : {}),
-    ...Object.fromEntries(Object.entries(written.by_tag ?? {}).map(([tag, policy]) => [`tag:${tag}`, policy])),
-    ...Object.fromEntries(Object.entries(written.by_vmid ?? {}).map(([vmid, policy]) => [drawOwnKey(vmid, guests, stream), policy])),
+    ...Object.fromEntries(Object.entries(others).map(([key, policy]) => [drawOwnKey(key, guests, stream), policy])),
   };
 }
 
 function drawPatchEntries(written: WrittenGuests, guests: Guests, stream: RandomStream): Entries {
   const own = Object.entries(written.patch ?? {}).map(([vmid, entry]): readonly [string, unknown] => {
-    if (typeof entry === 'string' || 'ssh' in entry) return [vmid, entry];
+    if (typeof entry !== 'object' || 'ssh' in entry) return [vmid, entry];
     const { name, snapshot, ...others } = entry;
     const settings = snapshot === undefined || stream.chance(0.6) ? others : { snapshot, ...others };
     const key = drawOwnKey(vmid, guests, stream);
     return key === vmid ? [vmid, { name, ...settings }] : [key, settings];
   });
-  const translated = {
-    ...(written.patch_all === true ? { all: true } : {}),
-    ...Object.fromEntries((written.patch_tags ?? []).map((tag) => [`tag:${tag}`, true])),
-    ...Object.fromEntries((written.never_patch_tags ?? []).map((tag) => [`tag:${tag}`, 'never'])),
-  };
-  if (own.length + Object.keys(translated).length === 0) return {};
+  if (own.length === 0) return {};
   const groups = ['type:ct', 'type:vm', 'pool:prod', 'pool:lab', 'tag:red', 'tag:blue'].filter(() => stream.chance(0.5));
   const values = [true, false, 'never', { snapshot: true }, { snapshot: true }, { snapshot: false }, { snapshot: 'keep' }];
-  return { ...Object.fromEntries(groups.map((key) => [key, stream.pick(values)])), ...translated, ...Object.fromEntries(own) };
+  return { ...Object.fromEntries(groups.map((key) => [key, stream.pick(values)])), ...Object.fromEntries(own) };
 }

@@ -34,14 +34,14 @@ export function addStorageServer(drawn: SeedWorld, stream: RandomStream): SeedWo
   const consumers = listRunningGuests(drawn).filter(([vmid]) => vmid !== server[0] && stream.chance(0.6));
   const stopped = [...(server[1].storage !== 'local' && stream.chance(0.4) ? [] : [server]), ...consumers];
   const guests = getSection(drawn.config, 'guests');
-  const policies = { ...getSection(guests, 'by_vmid'), ...Object.fromEntries(stopped.map(([vmid]) => [vmid, 'shutdown'])) };
+  const policies = { ...getSection(guests, 'policy'), ...Object.fromEntries(stopped.map(([vmid]) => [vmid, 'shutdown'])) };
   const { world } = replaceGuests(drawn, [server, ...consumers.map(([vmid, guest]): GuestEntry => [vmid, { ...guest, storage: 'nas' }])]);
   const type = stream.pick(['nfs', 'nfs', 'nvmeof', 'truenasplugin', 'custom']);
   const named = type === 'custom' ? { storage_servers: { nas: listGuestAddresses(Number(server[0]), server[1])[0] } } : {};
   return {
     ...drawn,
     world: { ...world, storages: { ...world.storages, nas: { type, shared: true, servedBy: Number(server[0]) } } },
-    config: { ...drawn.config, ...named, guests: { ...guests, by_vmid: policies } },
+    config: { ...drawn.config, ...named, guests: { ...guests, policy: policies } },
   };
 }
 
@@ -81,7 +81,7 @@ export function addNasConsumers(drawn: SeedWorld, stream: RandomStream, address:
   return {
     ...drawn,
     world: { ...world, storages: { ...world.storages, filer: { type: 'nfs', server: address } } },
-    config: { ...drawn.config, guests: { ...guests, by_vmid: { ...getSection(guests, 'by_vmid'), ...policies } } },
+    config: { ...drawn.config, guests: { ...guests, policy: { ...getSection(guests, 'policy'), ...policies } } },
   };
 }
 

@@ -61,7 +61,7 @@ const settings: Readonly<Record<string, Setting>> = {
   excluded_nodes: {
     chance: 0.1,
     suits: ({ world }) => Object.keys(world.nodes).length > 2,
-    set: (drawn, stream) => withConfig(drawn, { excluded_nodes: [stream.pick(Object.keys(drawn.world.nodes))] }),
+    set: (drawn, stream) => withNodeSettings(drawn, stream.pick(Object.keys(drawn.world.nodes)), { patch: false }),
   },
   deactivate_proxlb: {
     chance: 0.1,
@@ -132,15 +132,15 @@ const settings: Readonly<Record<string, Setting>> = {
       const tagged = withGuests(drawn, (guest) =>
         stream.chance(0.3) && (guest.ha === undefined || odd === 'shutdown' || odd === 'migrate') ? { ...guest, tags: ['odd'] } : guest,
       );
-      const { guests } = drawn.config as {
-        readonly guests: { readonly default: string; readonly by_vmid: Readonly<Record<string, string>> };
-      };
+      const { all, ...own } = (drawn.config['guests'] as { readonly policy: Readonly<Record<string, string>> }).policy;
       const local = stream.pick(['shutdown', 'migrate-with-disks', 'leave']);
       return withConfig(tagged, {
         guests: {
-          default: stream.chance(0.2) ? 'restart' : guests.default,
-          by_tag: { odd },
-          by_vmid: Object.fromEntries(Object.keys(guests.by_vmid).map((vmid) => [vmid, local])),
+          policy: {
+            all: stream.chance(0.2) ? 'restart' : all,
+            'tag:odd': odd,
+            ...Object.fromEntries(Object.keys(own).map((vmid) => [vmid, local])),
+          },
         },
       });
     },
@@ -179,9 +179,9 @@ const settings: Readonly<Record<string, Setting>> = {
       const tagged = withGuests(drawn, (guest) =>
         guest.inside === undefined ? guest : { ...guest, tags: [...(guest.tags ?? []), stream.pick(['patch', 'patch', 'frozen'])] },
       );
-      const selection = stream.pick([{ patch_all: true }, { patch_tags: ['patch'] }]);
+      const selection = stream.pick(['all', 'tag:patch']);
       return withConfig(tagged, {
-        guests: { ...(drawn.config['guests'] as object), patch: {}, ...selection, never_patch_tags: ['frozen'] },
+        guests: { ...(drawn.config['guests'] as object), patch: { [selection]: true, 'tag:frozen': 'never' } },
       });
     },
   },
@@ -214,7 +214,7 @@ const settings: Readonly<Record<string, Setting>> = {
       );
       const entries = Object.entries(getPatchedGuests(drawn.config));
       const patch = Object.fromEntries(entries.map(([vmid, entry]) => [vmid, stream.chance(0.6) ? { ...entry, update: 'update' } : entry]));
-      return withConfig(changed, { guests: { ...(drawn.config['guests'] as object), patch } });
+      return withPatchEntries(changed, patch);
     },
   },
   'update commands that upgrade packages': {
@@ -223,7 +223,7 @@ const settings: Readonly<Record<string, Setting>> = {
     set: (drawn, stream) => {
       const entries = Object.entries(getPatchedGuests(drawn.config));
       const patch = Object.fromEntries(entries.map(([vmid, entry]) => [vmid, { ...entry, update: 'update' }]));
-      return withConfig(letUpdateCommandsUpgrade(drawn, stream), { guests: { ...(drawn.config['guests'] as object), patch } });
+      return withPatchEntries(letUpdateCommandsUpgrade(drawn, stream), patch);
     },
   },
   'a guest that serves storage': { chance: 0.3, set: addStorageServer },
@@ -356,7 +356,7 @@ const settings: Readonly<Record<string, Setting>> = {
   never_migrate_to: {
     chance: 0.15,
     suits: ({ world }) => Object.keys(world.nodes).length > 3,
-    set: (drawn, stream) => withConfig(drawn, { never_migrate_to: [stream.pick(Object.keys(drawn.world.nodes))] }),
+    set: (drawn, stream) => withNodeSettings(drawn, stream.pick(Object.keys(drawn.world.nodes)), { receive_guests: false }),
   },
   vm_memory: { chance: 0.1, set: (drawn) => withConfig(drawn, { vm_memory: 'used' }) },
   backups: { chance: 0.1, set: (drawn) => withConfig(drawn, { backups: { newest: '3d' } }) },
@@ -368,9 +368,7 @@ const settings: Readonly<Record<string, Setting>> = {
     chance: 0.3,
     suits: ({ config }) => 'reboot_by' in config,
     set: (drawn, stream) =>
-      withConfig(drawn, {
-        reboot_by_node: { [stream.pick(Object.keys(drawn.world.nodes))]: stream.pick(['normal', 'auto', 'soft', 'quick']) },
-      }),
+      withNodeSettings(drawn, stream.pick(Object.keys(drawn.world.nodes)), { reboot_by: stream.pick(['normal', 'auto', 'soft', 'quick']) }),
   },
   'deadlines.run': {
     chance: 0.1,
@@ -559,6 +557,16 @@ function withConfig(drawn: SeedWorld, keys: Readonly<Record<string, unknown>>): 
   return { ...drawn, config: { ...drawn.config, ...keys } };
 }
 
+function withPatchEntries(drawn: SeedWorld, entries: object): SeedWorld {
+  const guests = drawn.config['guests'] as { readonly patch?: object };
+  return withConfig(drawn, { guests: { ...guests, patch: { ...guests.patch, ...entries } } });
+}
+
+function withNodeSettings(drawn: SeedWorld, node: string, settings: object): SeedWorld {
+  const nodes = (drawn.config['nodes'] ?? {}) as Readonly<Record<string, object>>;
+  return withConfig(drawn, { nodes: { ...nodes, [node]: { ...nodes[node], ...settings } } });
+}
+
 function listRedundantStorage({ world }: SeedWorld): readonly string[] {
   return [...new Set(Object.values(world.nodes).flatMap(({ redundantStorage = [] }) => redundantStorage))];
 }
@@ -576,7 +584,7 @@ function withMachineEntries(drawn: SeedWorld, getKeys: (os: OsSpec) => object): 
   );
   if (patch.length + machines.length === 0) return drawn;
   return withConfig(drawn, {
-    ...(patch.length === 0 ? {} : { guests: { ...(config['guests'] as object), patch: Object.fromEntries(patch) } }),
+    ...(patch.length === 0 ? {} : { guests: withPatchEntries(drawn, Object.fromEntries(patch)).config['guests'] }),
     ...(machines.length === 0 ? {} : { machines: Object.fromEntries(machines) }),
   });
 }
@@ -646,7 +654,8 @@ function drawDevices(stream: RandomStream): Readonly<Record<string, UnifiDeviceS
 }
 
 function getPatchedGuests(config: SeedWorld['config']): Readonly<Record<string, object>> {
-  return (config['guests'] as { readonly patch?: Readonly<Record<string, object>> }).patch ?? {};
+  const { patch = {} } = config['guests'] as { readonly patch?: Readonly<Record<string, object>> };
+  return Object.fromEntries(Object.entries(patch).filter(([key]) => /^\d+$/.test(key)));
 }
 
 function withGuests(drawn: SeedWorld, change: (guest: GuestSpec) => GuestSpec): SeedWorld {

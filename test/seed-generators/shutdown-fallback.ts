@@ -6,9 +6,6 @@ import type { SeedWorld } from './world.ts';
 type Policies = Readonly<Record<string, string>>;
 
 interface WrittenPolicies {
-  readonly default?: string;
-  readonly by_tag?: Policies;
-  readonly by_vmid?: Policies;
   readonly policy?: Policies;
 }
 
@@ -26,10 +23,7 @@ export function drawShutdownFallback(seed: number, drawn: SeedWorld): SeedWorld 
   const replaceAll = (policies: Policies = {}): Policies =>
     Object.fromEntries(Object.entries(policies).map(([key, policy]) => [key, replace(policy, key)]));
   const written = (config['guests'] ?? {}) as WrittenPolicies;
-  const policies =
-    written.policy === undefined
-      ? { default: replace(written.default ?? 'migrate'), by_tag: replaceAll(written.by_tag), by_vmid: replaceAll(written.by_vmid) }
-      : { policy: replaceAll(written.policy) };
+  const policies = { policy: replaceAll(written.policy) };
   // Under these policies, a guest that cannot move would only block the run.
   const mayTie = !/"(restart|migrate-with-disks)"/.test(JSON.stringify(policies));
   const guests = Object.fromEntries(specs.map(([vmid, guest]) => [vmid, mayTie ? tieSometimes(guest, stream) : guest]));

@@ -118,7 +118,7 @@ function mapNodes({ world }: SeedWorld, change: (node: NodeSpec) => NodeSpec): R
 }
 
 function setPolicies(drawn: SeedWorld, guests: readonly GuestEntry[], policy: string): SeedWorld {
-  const section = (drawn.config['guests'] ?? {}) as { readonly by_vmid?: object };
-  const policies = { ...section.by_vmid, ...Object.fromEntries(guests.map(([vmid]) => [vmid, policy])) };
-  return { ...drawn, config: { ...drawn.config, guests: { ...section, by_vmid: policies } } };
+  const section = (drawn.config['guests'] ?? {}) as { readonly policy?: object };
+  const policies = { ...section.policy, ...Object.fromEntries(guests.map(([vmid]) => [vmid, policy])) };
+  return { ...drawn, config: { ...drawn.config, guests: { ...section, policy: policies } } };
 }

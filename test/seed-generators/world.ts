@@ -90,8 +90,10 @@ function drawConfig(stream: RandomStream, guests: Readonly<Record<string, GuestS
     // The deadlines are short enough that some expire while faults are being injected.
     deadlines: { maintenance: 5, drain: 30, guest: 10, upgrade: 30, reboot: 20, rejoin: 10 },
     guests: {
-      default: count === 1 || stream.chance(0.1) ? 'shutdown' : 'migrate',
-      by_vmid: Object.fromEntries(local.map(([vmid]) => [vmid, 'shutdown'])),
+      policy: {
+        all: count === 1 || stream.chance(0.1) ? 'shutdown' : 'migrate',
+        ...Object.fromEntries(local.map(([vmid]) => [vmid, 'shutdown'])),
+      },
     },
   };
 }

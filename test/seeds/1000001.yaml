@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (nothing pending), pve3 (6 packages, a kernel), pve4 (8 packages); proxroll on pve1
 # guests: ct 100 on pve1, vm 101 on pve1, ct 200 on pve2, vm 300 on pve3, vm 301 on pve3 stopped HA, ct 400 on pve4 HA, vm 401 on pve4 local, vm 402 on pve4 HA
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"migrate"},"by_vmid":{"100":"shutdown","101":"shutdown","401":"leave"},"patch":{}},"deactivate_rebalance":true,"moved_packages":"go-on","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"pi":{"kind":"linux","host":"10.99.0.250"}},"attempts":{"refresh":2,"fetch":1,"guest":1,"upgrade":4,"reboot":4,"other":2}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","401":"leave","all":"migrate","tag:odd":"migrate"},"patch":{}},"deactivate_rebalance":true,"on_repository_change":"continue","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"pi":{"kind":"linux","host":"10.99.0.250"}},"attempts":{"refresh":2,"fetch":1,"guest":1,"upgrade":4,"reboot":4,"other":2}}
 # swarm: kill, new kernel hangs, service, torn, every 480 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -265,16 +265,15 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "401": leave
+      all: migrate
+      tag:odd: migrate
     patch: {}
   deactivate_rebalance: true
-  moved_packages: go-on
+  on_repository_change: continue
   machines:
     backup:
       snapshot: false

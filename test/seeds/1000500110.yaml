@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (nothing pending), pve3 (5 packages), pve4 (5 packages, a kernel), pve5 (nothing pending); proxroll on pve4
 # guests: vm 100 on pve1, ct 200 on pve2 HA, vm 300 on pve3, ct 400 on pve4
 # quorum: {}
-# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":1,"memory_reserve_percent":5,"failed_nodes":1,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"restart"},"by_vmid":{"300":"shutdown","400":"shutdown"},"patch":{"300":{"name":"guest300","snapshot":true},"400":{"name":"guest400","snapshot":true}}},"new_kernel":"try-or-block","upgrade":"security","on_repository_change":"continue","clean_up":"autoclean","attempts":{"refresh":1,"fetch":1,"guest":3,"upgrade":3,"reboot":3,"other":1},"windows":["sat 22:00-05:32","sun 06:15-07:06","daily 08:00-03:00"],"time_zone":"Europe/Berlin","never_migrate_to":["pve3"],"nodes":{"pve4":{"upgrade":"full"}},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":1,"memory_reserve_percent":5,"failed_nodes":1,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"300":"shutdown","400":"shutdown","all":"restart","tag:odd":"restart"},"patch":{"300":{"name":"guest300","snapshot":true},"400":{"name":"guest400","snapshot":true}}},"new_kernel":"try-or-block","upgrade":"security","on_repository_change":"continue","clean_up":"autoclean","attempts":{"refresh":1,"fetch":1,"guest":3,"upgrade":3,"reboot":3,"other":1},"windows":["sat 22:00-05:32","sun 06:15-07:06","daily 08:00-03:00"],"time_zone":"Europe/Berlin","nodes":{"pve3":{"receive_guests":false},"pve4":{"upgrade":"full"}},"timer":"approved-plans"}
 # swarm: apt lock, boots without a link, flapping, guest refuses, storage, every 1800 s; 0 % of the calls fail; snapshots fail; restarts do damage; after a step: long backup, alert, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -167,12 +167,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: restart
-    by_vmid:
+    policy:
       "300": shutdown
       "400": shutdown
+      all: restart
+      tag:odd: restart
     patch:
       "300":
         name: guest300
@@ -196,9 +195,9 @@ config:
     - sun 06:15-07:06
     - daily 08:00-03:00
   time_zone: Europe/Berlin
-  never_migrate_to:
-    - pve3
   nodes:
+    pve3:
+      receive_guests: false
     pve4:
       upgrade: full
   timer: approved-plans

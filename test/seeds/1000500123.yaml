@@ -2,7 +2,7 @@
 # nodes: pve1 (13 packages, a kernel), pve2 (11 packages, a kernel), pve3 (12 packages, a kernel); proxroll on pve1
 # guests: ct 100 on pve1, ct 101 on pve1, vm 300 on pve3
 # quorum: {}
-# config: {"drain":"always","reboot":"never","return_guests":true,"limits":{"moves_at_once":3,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{"100":"shutdown","101":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false,"update":"update"},"101":{"name":"guest101","snapshot":true}}},"new_kernel":"boot","clean_up":"none","windows":["sun 05:00-05:42","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","after_first_node":"wait-for-new-kernel","new_kernel_series_days":60,"nodes":{"pve2":{"reboot":"never","upgrade":"security"}}}
+# config: {"drain":"always","reboot":"never","return_guests":true,"limits":{"moves_at_once":3,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","all":"migrate","tag:odd":"migrate-with-disks"},"patch":{"100":{"name":"guest100","snapshot":false,"update":"update"},"101":{"name":"guest101","snapshot":true}}},"new_kernel":"boot","clean_up":"none","windows":["sun 05:00-05:42","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","after_first_node":"wait-for-new-kernel","new_kernel_series_days":60,"nodes":{"pve2":{"reboot":"never","upgrade":"security"}}}
 # started by the timer, without an approval
 # swarm: boots without guests, guest moved, guest refuses, kill, person, every 1800 s; 0 % of the calls fail; away for 1 h after a snapshot; snapshots fail; after a step: pause, client work, alert, alertmanager down; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -241,12 +241,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
+      all: migrate
+      tag:odd: migrate-with-disks
     patch:
       "100":
         name: guest100

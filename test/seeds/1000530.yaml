@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages), pve2 (2 packages, a kernel), pve3 (3 packages, a kernel); proxroll on pve3
 # guests: ct 200 on pve2 HA, ct 201 on pve2 HA deaf, ct 202 on pve2 deaf, vm 300 on pve3
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_to_one":3,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"leave"},"by_vmid":{},"patch":{"200":{"name":"guest200","snapshot":true},"201":{"name":"guest201","snapshot":false}}},"clean_up":"none","attempts":{"refresh":3,"fetch":2,"guest":4,"upgrade":1,"reboot":2,"other":3},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"}}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":3,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","tag:odd":"leave"},"patch":{"200":{"name":"guest200","snapshot":true},"201":{"name":"guest201","snapshot":false}}},"clean_up":"none","attempts":{"refresh":3,"fetch":2,"guest":4,"upgrade":1,"reboot":2,"other":3},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"}}}}
 # drains pve2
 # some of the other nodes already run Proxmox VE 9
 # swarm: archives locked, clock, failing postinst, hang, kernel error, login, old kernel, power cycle, storage, torn, every 45 s; 0 % of the calls fail; away for 3 h after a snapshot
@@ -151,7 +151,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 4
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 20
     failed_nodes: 2
   deadlines:
@@ -162,10 +162,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: leave
-    by_vmid: {}
+    policy:
+      all: migrate
+      tag:odd: leave
     patch:
       "200":
         name: guest200

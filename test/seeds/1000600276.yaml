@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages), pve2 (6 packages, a kernel), pve3 (8 packages, a kernel); proxroll on pve2
 # guests: ct 100 on pve1 stopped, vm 101 on pve1 deaf, vm 102 on pve1, ct 200 on pve2 stopped, ct 201 on pve2 stopped local deaf, ct 300 on pve3, ct 301 on pve3, ct 302 on pve3, ct 880 on pve1, ct 881 on pve1
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"migrate"},"by_vmid":{"102":"shutdown","201":"shutdown","300":"shutdown","302":"shutdown","880":"shutdown","881":"shutdown"},"patch":{"101":{"name":"guest101","snapshot":"if-possible","backup":"nightly"},"300":{"name":"guest300","snapshot":"if-possible"},"302":{"name":"guest302","snapshot":"if-possible","backup":"nightly"},"880":{"name":"media880","snapshot":"if-possible","backup":"nightly"},"881":{"name":"media881","snapshot":"if-possible","backup":"nightly"}}},"new_kernel":"boot","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":301,"name":"guest301","snapshot":"if-possible","backup":"nightly"}},"attempts":{"refresh":2,"fetch":2,"guest":4,"upgrade":2,"reboot":3,"other":1}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"102":"shutdown","201":"shutdown","300":"shutdown","302":"shutdown","880":"shutdown","881":"shutdown","all":"restart","tag:odd":"migrate"},"patch":{"101":{"name":"guest101","snapshot":"if-possible","backup":"nightly"},"300":{"name":"guest300","snapshot":"if-possible"},"302":{"name":"guest302","snapshot":"if-possible","backup":"nightly"},"880":{"name":"media880","snapshot":"if-possible","backup":"nightly"},"881":{"name":"media881","snapshot":"if-possible","backup":"nightly"}}},"new_kernel":"boot","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":301,"name":"guest301","snapshot":"if-possible","backup":"nightly"}},"attempts":{"refresh":2,"fetch":2,"guest":4,"upgrade":2,"reboot":3,"other":1}}
 # targets: machine:media, 101, 300, node:pve3
 # swarm: archives locked, backup, slow boot, every 1800 s; 0 % of the calls fail; after a step: power cycle, ceph rebalances, long backup, client work, alert, alertmanager down, guest started, lists refreshed; after a warning: cancel, alert; after a pause: repository moves; after a handover: pause, kill
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -416,16 +416,15 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: migrate
-    by_vmid:
+    policy:
       "102": shutdown
       "201": shutdown
       "300": shutdown
       "302": shutdown
       "880": shutdown
       "881": shutdown
+      all: restart
+      tag:odd: migrate
     patch:
       "101":
         name: guest101

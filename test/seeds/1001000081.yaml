@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (10 packages, a kernel), pve3 (13 packages, a kernel), pve4 (10 packages, a kernel); proxroll on pve1
 # guests: ct 100 on pve1, vm 200 on pve2 stopped, vm 300 on pve3, vm 301 on pve3, vm 302 on pve3
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"default":"migrate","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{}},"on_repository_change":"continue","repair_dpkg":"always","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6","checks":["http://:80/"]},"pi":{"kind":"linux","host":"10.99.0.250","checks":["http://:80/"]}},"nodes":{"pve2":{"reboot":"always","receive_guests":false}},"timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"policy":{"all":"migrate","tag:odd":"migrate-with-disks"}},"on_repository_change":"continue","repair_dpkg":"always","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6","checks":["http://:80/"]},"pi":{"kind":"linux","host":"10.99.0.250","checks":["http://:80/"]}},"nodes":{"pve2":{"reboot":"always","receive_guests":false}},"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: power cycle, every 1800 s; 0 % of the calls fail; snapshots fail; after a step: power cycle, client work, alert, guest started, version rejected, manual shutdown; after a warning: client work; after a pause: guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -280,10 +280,9 @@ config:
     rejoin: 10
     run: 240
   guests:
-    default: migrate
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid: {}
+    policy:
+      all: migrate
+      tag:odd: migrate-with-disks
   on_repository_change: continue
   repair_dpkg: always
   clean_up: autoremove

@@ -2,7 +2,7 @@
 # nodes: pve1 (6 packages), pve2 (5 packages), pve3 (5 packages); proxroll on pve3
 # guests: ct 100 on pve1, ct 101 on pve1, ct 200 on pve2, vm 201 on pve2, ct 300 on pve3 HA deaf
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"shutdown"},"by_vmid":{"100":"shutdown","101":"shutdown","200":"shutdown","300":"shutdown"},"patch":{"101":{"name":"guest101"}}},"excluded_nodes":["pve1"],"repair_dpkg":"always","attempts":{"refresh":3,"fetch":4,"guest":2,"upgrade":3,"reboot":1,"other":3},"windows":["sun 05:00-05:35","sun 06:15-07:02","daily 08:00-03:00"],"time_zone":"Europe/Berlin","backups":{"newest":"3d"},"machines":{"files":{"kind":"omv","vmid":300,"name":"guest300"}},"nodes":{"pve3":{"reboot":"always"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","200":"shutdown","300":"shutdown","all":"migrate","tag:odd":"shutdown"},"patch":{"101":{"name":"guest101"}}},"nodes":{"pve1":{"patch":false},"pve3":{"reboot":"always"}},"repair_dpkg":"always","attempts":{"refresh":3,"fetch":4,"guest":2,"upgrade":3,"reboot":1,"other":3},"windows":["sun 05:00-05:35","sun 06:15-07:02","daily 08:00-03:00"],"time_zone":"Europe/Berlin","backups":{"newest":"3d"},"machines":{"files":{"kind":"omv","vmid":300,"name":"guest300"}}}
 # started by the timer, without an approval
 # swarm: flapping, guest lock, guest moved, link, qdevice, every 480 s; 0 % of the calls fail; snapshots fail; after a step: client work, repository moves, version rejected; after a pause: repository moves, version rejected
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -196,20 +196,22 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "200": shutdown
       "300": shutdown
+      all: migrate
+      tag:odd: shutdown
     patch:
       "101":
         snapshot: false
         name: guest101
-  excluded_nodes:
-    - pve1
+  nodes:
+    pve1:
+      patch: false
+    pve3:
+      reboot: always
   repair_dpkg: always
   attempts:
     refresh: 3
@@ -231,9 +233,6 @@ config:
       kind: omv
       vmid: 300
       name: guest300
-  nodes:
-    pve3:
-      reboot: always
 chance:
   kinds:
     - flapping

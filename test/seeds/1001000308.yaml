@@ -2,7 +2,7 @@
 # nodes: pve1 (10 packages, a kernel, OSDs 0 1), pve2 (12 packages, a kernel, OSDs 2 3), pve3 (13 packages, a kernel, OSDs 4 5); proxroll on pve1; Ceph: {"mds":["pve3","pve2"],"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: vm 100 on pve1, ct 101 on pve1 HA, vm 102 on pve1 HA, ct 300 on pve3, ct 301 on pve3, vm 302 on pve3 stopped HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","300":"shutdown","301":"shutdown"},"patch":{"300":{"name":"guest300"},"301":{"name":"guest301"}}},"deactivate_rebalance":true,"on_repository_change":"continue","clean_up":"autoclean","windows":["sun 05:00-05:34","sun 06:15-07:08","daily 08:00-03:00"],"time_zone":"Europe/Berlin","harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1"}},"files":{"kind":"omv","vmid":101,"name":"guest101","snapshot":true}},"lead_node":"pve2","lead_days":5,"nodes":{"pve2":{"reboot":"never"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","300":"shutdown","301":"shutdown","all":"migrate"},"patch":{"300":{"name":"guest300"},"301":{"name":"guest301"}}},"deactivate_rebalance":true,"on_repository_change":"continue","clean_up":"autoclean","windows":["sun 05:00-05:34","sun 06:15-07:08","daily 08:00-03:00"],"time_zone":"Europe/Berlin","harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1"}},"files":{"kind":"omv","vmid":101,"name":"guest101","snapshot":true}},"lead_node":"pve2","lead_days":5,"nodes":{"pve2":{"reboot":"never"}}}
 # swarm: apt lock, backup, boots without storage, guest appears, power cycle, every 1800 s; 0 % of the calls fail; pools misbehave; after a step: power cycle, client work, alert, alertmanager down, guest started, version rejected, patched node gets worse; after a pause: repository moves; after a handover: pause
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -337,11 +337,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "300": shutdown
       "301": shutdown
+      all: migrate
     patch:
       "300":
         snapshot: false

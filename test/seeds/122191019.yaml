@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel, OSDs 0 1), pve2 (nothing pending, OSDs 2 3), pve3 (2 packages, a kernel, OSDs 4 5); proxroll on pve2; Ceph: {"managers":["pve3","pve2"],"outdated":["pve1","osd.1"]}
 # guests: ct 200 on pve2 stopped, vm 201 on pve2 HA, vm 300 on pve3 HA, vm 301 on pve3 stopped HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{},"patch":{"201":{"name":"guest201","snapshot":true}}},"repair_dpkg":"never"}
+# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"shutdown"},"patch":{"201":{"name":"guest201","snapshot":true}}},"repair_dpkg":"never"}
 # drains pve3
 # some of the other nodes already run Proxmox VE 9
 # swarm: apt lock, archives locked, backup, clock, kill, link, lists locked, login, new kernel hangs, every 120 s; 0 % of the calls fail
@@ -126,8 +126,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid: {}
+    policy:
+      all: shutdown
     patch:
       "201":
         name: guest201

@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (4 packages, a kernel), pve3 (nothing pending); proxroll on pve1
 # guests: vm 100 on pve1 stopped local, ct 200 on pve2 HA, ct 201 on pve2
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","200":"shutdown","201":"shutdown"},"patch":{}},"repair_dpkg":"always","vm_memory":"used","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}},"files":{"kind":"omv","vmid":200,"name":"guest200"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","200":"shutdown","201":"shutdown","all":"migrate"},"patch":{}},"repair_dpkg":"always","vm_memory":"used","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}},"files":{"kind":"omv","vmid":200,"name":"guest200"}}}
 # swarm: backup, clock, guest appears, hang, kill, new kernel hangs, no fast restart, qdevice, every 45 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: power cycle, client work, alert, alertmanager down, guest started, guest repository moves; after a warning: pause; after a pause: repository moves, guest repository moves, version rejected
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -146,11 +146,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "200": shutdown
       "201": shutdown
+      all: migrate
     patch: {}
   repair_dpkg: always
   vm_memory: used

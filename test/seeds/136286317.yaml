@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages, a kernel), pve2 (2 packages), pve3 (2 packages, a kernel), pve4 (3 packages, a kernel), pve5 (1 packages); proxroll on pve5
 # guests: vm 100 on pve1, vm 101 on pve1, vm 200 on pve2, ct 300 on pve3 local, ct 400 on pve4, ct 401 on pve4, ct 500 on pve5, ct 501 on pve5
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{"100":"shutdown","200":"shutdown","300":"shutdown","400":"shutdown","401":"shutdown","500":"shutdown","501":"shutdown"},"patch":{"300":{"name":"guest300","snapshot":false},"500":{"name":"guest500","snapshot":false},"501":{"name":"guest501","snapshot":false}}},"reboot_by":"soft","deactivate_proxlb":true,"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","200":"shutdown","300":"shutdown","400":"shutdown","401":"shutdown","500":"shutdown","501":"shutdown","all":"restart","tag:odd":"migrate-with-disks"},"patch":{"300":{"name":"guest300","snapshot":false},"500":{"name":"guest500","snapshot":false},"501":{"name":"guest501","snapshot":false}}},"reboot_by":"soft","deactivate_proxlb":true,"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: apt lock, clock, guest lock, next boot, qdevice, every 120 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -329,10 +329,7 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid:
+    policy:
       "100": shutdown
       "200": shutdown
       "300": shutdown
@@ -340,6 +337,8 @@ config:
       "401": shutdown
       "500": shutdown
       "501": shutdown
+      all: restart
+      tag:odd: migrate-with-disks
     patch:
       "300":
         name: guest300

@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages), pve2 (4 packages), pve3 (nothing pending); proxroll on pve2
 # guests: vm 100 on pve1, ct 101 on pve1, vm 102 on pve1 stopped deaf
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":4,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","type:ct":"shutdown"},"patch":{},"canaries":{"100":"guest100","102":"guest102"}},"new_kernel":"try-or-block","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"}},"attempts":{"refresh":1,"fetch":4,"guest":2,"upgrade":1,"reboot":1,"other":4},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"nodes":{"pve3":{"reboot":"never"}},"hooks":{"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes","timeout_minutes":20,"retry_minutes":5},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","tags":["odd","patch"],"only":["all"]}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":4,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","type:ct":"shutdown"},"patch":{},"canaries":{"100":"guest100","102":"guest102"}},"new_kernel":"try-or-block","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"}},"attempts":{"refresh":1,"fetch":4,"guest":2,"upgrade":1,"reboot":1,"other":4},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"nodes":{"pve3":{"reboot":"never"}},"hooks":{"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes","timeout_minutes":20,"retry_minutes":5},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","only":["all","tag:odd","tag:patch"]}}}
 # started by an operator with the plan that was shown
 # swarm: flapping, guest lock, guest moved, kernel error, power off, service, every 480 s; 0 % of the calls fail; away for 3 h after a snapshot; after a step: ceph rebalances; after a warning: pause, alert; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -210,11 +210,10 @@ config:
       for: guests
       before: /usr/local/sbin/before-guests
       after: /usr/local/sbin/after-guests
-      tags:
-        - odd
-        - patch
       only:
         - all
+        - tag:odd
+        - tag:patch
 chance:
   kinds:
     - flapping

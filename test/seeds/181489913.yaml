@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (4 packages, a kernel), pve3 (2 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1, vm 200 on pve2, ct 201 on pve2, ct 202 on pve2 HA, ct 300 on pve3 HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"replica_age_minutes":60,"guests_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"default":"migrate","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{"201":"shutdown"},"patch":{}},"kernel_errors":"warn","clean_up":"autoclean","machines":{"backup":{"kind":"pbs","vmid":202,"name":"guest202"},"files":{"kind":"omv","vmid":300,"name":"guest300"}},"attempts":{"refresh":4,"fetch":2,"guest":2,"upgrade":2,"reboot":3,"other":3},"windows":["sun 05:00-05:35","sun 06:15-06:47","daily 08:00-03:00"],"time_zone":"Europe/Berlin","timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"replica_age_minutes":60,"guests_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"policy":{"201":"shutdown","all":"migrate","tag:odd":"migrate-with-disks"},"patch":{}},"kernel_errors":"warn","clean_up":"autoclean","machines":{"backup":{"kind":"pbs","vmid":202,"name":"guest202"},"files":{"kind":"omv","vmid":300,"name":"guest300"}},"attempts":{"refresh":4,"fetch":2,"guest":2,"upgrade":2,"reboot":3,"other":3},"windows":["sun 05:00-05:35","sun 06:15-06:47","daily 08:00-03:00"],"time_zone":"Europe/Berlin","timer":"approved-plans"}
 # started by an operator with the plan that was shown
 # only pve2
 # swarm: boots without storage, failing postinst, guest moved, guest refuses, login, person, repository moves, service, every 1800 s; 0 % of the calls fail; after a step: client work, alert, alertmanager down, guest started, manual maintenance; after a warning: cancel, pause; after a pause: guest repository moves
@@ -203,11 +203,10 @@ config:
     rejoin: 10
     run: 240
   guests:
-    default: migrate
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid:
+    policy:
       "201": shutdown
+      all: migrate
+      tag:odd: migrate-with-disks
     patch: {}
   kernel_errors: warn
   clean_up: autoclean

@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, OSDs 0 1), pve2 (5 packages, OSDs 2 3), pve3 (5 packages, OSDs 4 5), pve4 (5 packages, OSDs 6 7), pve5 (5 packages, OSDs 8 9); proxroll on pve5; Ceph: {"monitors":["pve3","pve4","pve5"],"managers":["pve5","pve2"],"mds":["pve1","pve5"],"outdated":["pve4","osd.9"],"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: vm 200 on pve2 HA, vm 201 on pve2 stopped, vm 300 on pve3 HA, vm 301 on pve3 local, ct 400 on pve4 HA deaf, vm 401 on pve4, ct 402 on pve4 HA, vm 500 on pve5, vm 501 on pve5 HA
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":3,"moves_to_one":2,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"301":"shutdown"},"patch":{"200":{"name":"guest200","snapshot":false},"201":{"name":"guest201","snapshot":true},"401":{"name":"guest401","snapshot":false},"500":{"name":"guest500","snapshot":true}}},"new_kernel":"try","reboot_by":"quick","deactivate_proxlb":true,"moved_packages":"go-on","clean_up":"autoclean","harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1"}}},"hooks":{"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"}}}
+# config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":2,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"301":"shutdown","all":"migrate"},"patch":{"200":{"name":"guest200","snapshot":false},"201":{"name":"guest201","snapshot":true},"401":{"name":"guest401","snapshot":false},"500":{"name":"guest500","snapshot":true}}},"new_kernel":"try","reboot_by":"quick","deactivate_proxlb":true,"on_repository_change":"continue","clean_up":"autoclean","harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1"}}},"hooks":{"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"}}}
 # drains pve1
 # some of the other nodes already run Proxmox VE 9
 # swarm: flapping, link, every 480 s; 0 % of the calls fail
@@ -293,7 +293,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 3
-    moves_to_one: 2
+    moves_per_target: 2
     memory_reserve_percent: 0
     failed_nodes: 2
   deadlines:
@@ -304,9 +304,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "301": shutdown
+      all: migrate
     patch:
       "200":
         name: guest200
@@ -323,7 +323,7 @@ config:
   new_kernel: try
   reboot_by: quick
   deactivate_proxlb: true
-  moved_packages: go-on
+  on_repository_change: continue
   clean_up: autoclean
   harmless_ceph_checks:
     - POOL_NO_REDUNDANCY

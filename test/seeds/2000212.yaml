@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, OSDs 0 1), pve2 (nothing pending, OSDs 2 3), pve3 (4 packages, a kernel, OSDs 4 5); proxroll on pve2; Ceph: {"monitors":["pve1","pve2","pve3"],"managers":["pve3","pve1"],"mds":["pve3","pve1"],"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: ct 100 on pve1, vm 101 on pve1 HA, vm 102 on pve1 HA, ct 200 on pve2 HA, vm 201 on pve2 deaf, vm 202 on pve2 HA, vm 300 on pve3, ct 301 on pve3, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{},"patch":{}},"kernel_errors":"warn","machines":{"backup":{"kind":"pbs","vmid":201,"name":"guest201"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
+# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","tag:odd":"migrate-with-disks"},"patch":{}},"kernel_errors":"warn","machines":{"backup":{"kind":"pbs","vmid":201,"name":"guest201"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
 # started by the timer, without an approval
 # swarm: boots without a link, power off, every 120 s; 0.2 % of the calls fail; away for 8 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -209,10 +209,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid: {}
+    policy:
+      all: migrate
+      tag:odd: migrate-with-disks
     patch: {}
   kernel_errors: warn
   machines:

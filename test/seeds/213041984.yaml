@@ -2,7 +2,7 @@
 # nodes: pve1 (9 packages), pve2 (nothing pending); proxroll on pve1
 # guests: ct 200 on pve2 stopped
 # quorum: {"qdevice":{}}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":180,"moves_per_target":3,"memory_reserve_percent":0,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{},"patch":{}},"new_kernel":"try-or-block","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":180,"moves_per_target":3,"memory_reserve_percent":0,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"shutdown","tag:odd":"migrate-with-disks"},"patch":{}},"new_kernel":"try-or-block","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}}}
 # drains pve2
 # swarm: apt lock, clock, guest deleted, new kernel hangs, next boot, person, slow boot, every 120 s; 0 % of the calls fail; away for 168 h after a snapshot; snapshots fail; after a step: ceph rebalances, long backup, client work, alertmanager down, version rejected; after a warning: alert
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -157,10 +157,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid: {}
+    policy:
+      all: shutdown
+      tag:odd: migrate-with-disks
     patch: {}
   new_kernel: try-or-block
   clean_up: autoremove

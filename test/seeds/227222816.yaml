@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (1 packages), pve3 (nothing pending), pve4 (4 packages, a kernel), pve5 (3 packages, a kernel), pve6 (3 packages, a kernel); proxroll on pve5
 # guests: vm 100 on pve1 stopped, vm 101 on pve1 HA deaf, vm 102 on pve1, vm 200 on pve2, vm 201 on pve2, ct 202 on pve2 HA, ct 300 on pve3 stopped, ct 301 on pve3 HA, ct 302 on pve3 HA, vm 400 on pve4 HA, vm 401 on pve4 HA deaf, vm 500 on pve5 HA, ct 600 on pve6 stopped HA, vm 601 on pve6 HA, vm 602 on pve6 stopped HA
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"100":{"name":"guest100","snapshot":false},"101":{"name":"guest101","snapshot":false},"200":{"name":"guest200","snapshot":true},"401":{"name":"guest401","snapshot":true},"500":{"name":"guest500","snapshot":false}}},"new_kernel":"try-or-block","kernel_errors":"pause","clean_up":"none","windows":["sun 05:00-06:30","sun 07:10-23:59"],"time_zone":"Europe/Berlin"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"100":{"name":"guest100","snapshot":false},"101":{"name":"guest101","snapshot":false},"200":{"name":"guest200","snapshot":true},"401":{"name":"guest401","snapshot":true},"500":{"name":"guest500","snapshot":false}}},"new_kernel":"try-or-block","kernel_errors":"pause","clean_up":"none","windows":["sun 05:00-06:30","sun 07:10-23:59"],"time_zone":"Europe/Berlin"}
 # drains pve2
 # some of the other nodes already run Proxmox VE 9
 # swarm: boots without a link, guest moved, link, lists locked, power off, qdevice, service, every 45 s; 0 % of the calls fail
@@ -277,8 +277,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "100":
         name: guest100

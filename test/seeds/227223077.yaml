@@ -2,7 +2,7 @@
 # nodes: pve1 (11 packages, OSDs 0 1), pve2 (5 packages, OSDs 2 3), pve3 (11 packages, a kernel, OSDs 4 5), pve4 (15 packages, OSDs 6 7); proxroll on pve3; Ceph: {"mds":["pve1","pve2"],"outOsds":[3],"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: ct 100 on pve1, ct 200 on pve2, vm 201 on pve2, ct 202 on pve2, vm 300 on pve3, vm 301 on pve3, ct 400 on pve4, ct 401 on pve4, vm 402 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","201":"shutdown","202":"shutdown","301":"shutdown","400":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":"keep"},"201":{"name":"guest201","snapshot":true},"202":{"name":"guest202","snapshot":"keep"},"400":{"name":"guest400","snapshot":true}}},"machines":{"pi":{"kind":"linux","host":"10.99.0.250"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","201":"shutdown","202":"shutdown","301":"shutdown","400":"shutdown","all":"migrate"},"patch":{"100":{"name":"guest100","snapshot":"keep"},"201":{"name":"guest201","snapshot":true},"202":{"name":"guest202","snapshot":"keep"},"400":{"name":"guest400","snapshot":true}}},"machines":{"pi":{"kind":"linux","host":"10.99.0.250"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
 # swarm: clock, flapping, guest refuses, login, every 120 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -335,13 +335,13 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "201": shutdown
       "202": shutdown
       "301": shutdown
       "400": shutdown
+      all: migrate
     patch:
       "100":
         name: guest100

@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages); proxroll on pve1
 # guests: ct 100 on pve1 local, vm 101 on pve1, ct 102 on pve1
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_to_one":1,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown","102":"shutdown"}},"reboot_by":"auto","deactivate_proxlb":true,"moved_packages":"go-on","repair_dpkg":"always"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":1,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","all":"shutdown"}},"reboot_by":"auto","deactivate_proxlb":true,"on_repository_change":"continue","repair_dpkg":"always"}
 # drains pve1
 # swarm: clock, hang, link, person, power off, qdevice, every 45 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -83,7 +83,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 3
-    moves_to_one: 1
+    moves_per_target: 1
     memory_reserve_percent: 0
     failed_nodes: 2
   deadlines:
@@ -94,14 +94,14 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "102": shutdown
+      all: shutdown
   reboot_by: auto
   deactivate_proxlb: true
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: always
 do:
   - when: +10m after run drained

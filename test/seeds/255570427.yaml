@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages), pve2 (2 packages, a kernel), pve3 (4 packages, a kernel), pve4 (2 packages, a kernel); proxroll on pve1
 # guests: vm 200 on pve2, vm 300 on pve3
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"default":"migrate","by_vmid":{"200":"migrate"},"patch":{}},"on_repository_change":"continue","repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":300,"name":"guest300","snapshot":true,"hold_paths":["/srv/do-not-patch"]}},"attempts":{"refresh":1,"fetch":3,"guest":4,"upgrade":3,"reboot":3,"other":2}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"policy":{"200":"migrate","all":"migrate"},"patch":{}},"on_repository_change":"continue","repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":300,"name":"guest300","snapshot":true,"hold_paths":["/srv/do-not-patch"]}},"attempts":{"refresh":1,"fetch":3,"guest":4,"upgrade":3,"reboot":3,"other":2}}
 # started by the timer, without an approval
 # swarm: archives locked, boots without a link, guest lock, every 1800 s; 0 % of the calls fail; snapshots fail; restarts do damage; after a step: long backup, alert; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -142,9 +142,9 @@ config:
     rejoin: 10
     run: 60
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "200": migrate
+      all: migrate
     patch: {}
   on_repository_change: continue
   repair_dpkg: always

@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending, OSDs 0 1), pve2 (4 packages, a kernel, OSDs 2 3), pve3 (4 packages, OSDs 4 5); proxroll on pve1; Ceph: {"monitors":["pve1","pve2","pve3"],"outdated":["pve1","osd.0"],"crushNames":{"pve2":"oldname"}}
 # guests: vm 100 on pve1, ct 101 on pve1, ct 102 on pve1 HA, ct 200 on pve2, ct 300 on pve3 HA, vm 301 on pve3
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{}},"moved_packages":"go-on","repair_dpkg":"never","attempts":{"refresh":3,"fetch":2,"guest":2,"upgrade":1,"reboot":2,"other":4},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"},"ssh":{"user":"admin"}}}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"}},"on_repository_change":"continue","repair_dpkg":"never","attempts":{"refresh":3,"fetch":2,"guest":2,"upgrade":1,"reboot":2,"other":4},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"},"ssh":{"user":"admin"}}}}
 # drains pve1
 # some of the other nodes already run Proxmox VE 9
 # swarm: apt lock, backup, failing postinst, guest appears, guest moved, hang, storage, every 120 s; 0 % of the calls fail; away for 3 h after a snapshot
@@ -154,9 +154,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
-  moved_packages: go-on
+    policy:
+      all: migrate
+  on_repository_change: continue
   repair_dpkg: never
   attempts:
     refresh: 3

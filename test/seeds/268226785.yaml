@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel), pve2 (7 packages, a kernel), pve3 (10 packages, a kernel); proxroll on pve3
 # guests: vm 100 on pve1, vm 101 on pve1 stopped, ct 200 on pve2, vm 201 on pve2, vm 300 on pve3, ct 301 on pve3, ct 302 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":2,"moves_to_one":4,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"default":"migrate","by_tag":{"odd":"shutdown"},"by_vmid":{"100":"shutdown","201":"shutdown","300":"shutdown","301":"shutdown","302":"shutdown"},"patch":{}},"excluded_nodes":["pve3"],"machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"windows":["sun 04:00-05:00","sun 05:30-23:59"],"time_zone":"UTC","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
+# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":2,"moves_per_target":4,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"policy":{"100":"shutdown","201":"shutdown","300":"shutdown","301":"shutdown","302":"shutdown","all":"migrate","tag:odd":"shutdown"},"patch":{}},"nodes":{"pve3":{"patch":false}},"machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"windows":["sun 04:00-05:00","sun 05:30-23:59"],"time_zone":"UTC","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
 # swarm: boots without a link, failing postinst, guest refuses, no fast restart, person, power cycle, every 45 s; 0 % of the calls fail; away for 168 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -248,7 +248,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 2
-    moves_to_one: 4
+    moves_per_target: 4
     memory_reserve_percent: 20
     failed_nodes: 2
   deadlines:
@@ -260,18 +260,18 @@ config:
     rejoin: 10
     run: 60
   guests:
-    default: migrate
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "201": shutdown
       "300": shutdown
       "301": shutdown
       "302": shutdown
+      all: migrate
+      tag:odd: shutdown
     patch: {}
-  excluded_nodes:
-    - pve3
+  nodes:
+    pve3:
+      patch: false
   machines:
     backup:
       snapshot: false

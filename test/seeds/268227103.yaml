@@ -2,7 +2,7 @@
 # nodes: pve1 (6 packages, a kernel), pve2 (7 packages, a kernel), pve3 (8 packages, a kernel), pve4 (7 packages, a kernel); proxroll on pve3
 # guests: ct 100 on pve1, vm 101 on pve1, ct 102 on pve1, vm 200 on pve2, ct 201 on pve2 HA, vm 300 on pve3 local, ct 400 on pve4 HA
 # quorum: {"qdevice":{}}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"300":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false},"201":{"name":"guest201","snapshot":true}}},"reboot_by":"quick","deactivate_proxlb":true,"machines":{"pi":{"kind":"linux","host":"10.99.0.250"}},"attempts":{"refresh":2,"fetch":1,"guest":1,"upgrade":4,"reboot":4,"other":4}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"300":"shutdown","all":"migrate"},"patch":{"100":{"name":"guest100","snapshot":false},"201":{"name":"guest201","snapshot":true}}},"reboot_by":"quick","deactivate_proxlb":true,"machines":{"pi":{"kind":"linux","host":"10.99.0.250"}},"attempts":{"refresh":2,"fetch":1,"guest":1,"upgrade":4,"reboot":4,"other":4}}
 # swarm: guest moved, next boot, no fast restart, person, every 480 s; 2 % of the calls fail; away for 168 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -252,9 +252,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "300": shutdown
+      all: migrate
     patch:
       "100":
         name: guest100

@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending, OSDs 0 1), pve2 (4 packages, OSDs 2 3), pve3 (3 packages, a kernel, OSDs 4 5); proxroll on pve3; Ceph: {"monitors":["pve1","pve2","pve3"],"crushNames":{"pve2":"oldname"}}
 # guests: ct 100 on pve1, ct 200 on pve2, ct 300 on pve3, vm 301 on pve3, ct 302 on pve3
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"always","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","200":"shutdown","302":"shutdown"},"patch":{}},"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":300,"name":"guest300"}},"windows":["sun 05:00-05:33","sun 06:15-06:48","daily 08:00-03:00"],"time_zone":"Europe/Berlin","timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"always","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","200":"shutdown","302":"shutdown","all":"migrate"},"patch":{}},"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":300,"name":"guest300"}},"windows":["sun 05:00-05:33","sun 06:15-06:48","daily 08:00-03:00"],"time_zone":"Europe/Berlin","timer":"approved-plans"}
 # swarm: archives locked, next boot, old kernel, slow boot, every 1800 s; 0 % of the calls fail; restarts do damage; after a step: pause, client work, alert, alertmanager down; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -210,11 +210,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "200": shutdown
       "302": shutdown
+      all: migrate
     patch: {}
   on_repository_change: continue
   machines:

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages), pve2 (nothing pending), pve3 (6 packages); proxroll on pve3
 # guests: ct 100 on pve1 HA, ct 101 on pve1, vm 102 on pve1
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"migrate"},"by_vmid":{"102":"block"},"patch":{},"patch_tags":["patch"],"never_patch_tags":["frozen"],"canaries":{"101":"guest101","102":"guest102"}},"reboot_by":"auto","repair_dpkg":"never","reboot_by_node":{"pve3":"auto"},"new_kernel_series_days":60,"nodes":{"pve1":{"reboot":"never"}},"timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"102":"block","all":"migrate","tag:odd":"migrate"},"patch":{"tag:patch":true,"tag:frozen":"never"},"canaries":{"101":"guest101","102":"guest102"}},"reboot_by":"auto","repair_dpkg":"never","nodes":{"pve3":{"reboot_by":"auto"},"pve1":{"reboot":"never"}},"new_kernel_series_days":60,"timer":"approved-plans"}
 # swarm: boots without guests, guest lock, hold, login, qdevice, every 45 s; 0 % of the calls fail; snapshots fail; after a step: client work; after a warning: cancel; after a pause: timer
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -178,27 +178,24 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: migrate
-    by_vmid:
+    policy:
       "102": block
-    patch: {}
-    patch_tags:
-      - patch
-    never_patch_tags:
-      - frozen
+      all: migrate
+      tag:odd: migrate
+    patch:
+      tag:patch: true
+      tag:frozen: never
     canaries:
       "101": guest101
       "102": guest102
   reboot_by: auto
   repair_dpkg: never
-  reboot_by_node:
-    pve3: auto
-  new_kernel_series_days: 60
   nodes:
+    pve3:
+      reboot_by: auto
     pve1:
       reboot: never
+  new_kernel_series_days: 60
   timer: approved-plans
 chance:
   kinds:

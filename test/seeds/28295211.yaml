@@ -2,7 +2,7 @@
 # nodes: pve1 (15 packages, a kernel, OSDs 0 1), pve2 (12 packages, OSDs 2 3), pve3 (14 packages, a kernel, OSDs 4 5); proxroll on pve3; Ceph: {"monitors":["pve1","pve2","pve3"],"mds":["pve3","pve1"],"outdated":["pve1","osd.4"],"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: ct 100 on pve1, ct 200 on pve2, vm 201 on pve2, vm 300 on pve3 HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":4,"memory_reserve_percent":20,"failed_nodes":1,"extra_moves":1,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate-or-shutdown","by_tag":{"odd":"block"},"by_vmid":{},"patch":{"200":{"name":"guest200"},"300":{"name":"guest300"}}},"kernel_errors":"warn","deactivate_proxlb":true,"upgrade":"security","attempts":{"refresh":1,"fetch":1,"guest":2,"upgrade":1,"reboot":2,"other":2},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":4,"memory_reserve_percent":20,"failed_nodes":1,"extra_moves":1,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate-or-shutdown","tag:odd":"block"},"patch":{"200":{"name":"guest200"},"300":{"name":"guest300"}}},"kernel_errors":"warn","deactivate_proxlb":true,"upgrade":"security","attempts":{"refresh":1,"fetch":1,"guest":2,"upgrade":1,"reboot":2,"other":2},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"timer":"approved-plans"}
 # swarm: guest appears, guest deleted, power off, service, slow boot, every 120 s; 0.2 % of the calls fail; away for 8 h after a snapshot; snapshots fail; restarts do damage; after a step: pause, alert, alertmanager down, second run, lists refreshed, guest repository moves, manual reboot; after a warning: pause; after a pause: repository moves; after a handover: cancel
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -267,10 +267,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate-or-shutdown
-    by_tag:
-      odd: block
-    by_vmid: {}
+    policy:
+      all: migrate-or-shutdown
+      tag:odd: block
     patch:
       "200":
         snapshot: false

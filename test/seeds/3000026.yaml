@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages, a kernel), pve2 (2 packages, a kernel), pve3 (4 packages, a kernel); proxroll on pve3
 # guests: ct 100 on pve1 HA, vm 101 on pve1, vm 200 on pve2, vm 201 on pve2 HA, vm 202 on pve2, vm 300 on pve3 HA
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{}},"repair_dpkg":"always","attempts":{"refresh":4,"fetch":4,"guest":2,"upgrade":4,"reboot":4,"other":4}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"}},"repair_dpkg":"always","attempts":{"refresh":4,"fetch":4,"guest":2,"upgrade":4,"reboot":4,"other":4}}
 # drains pve2
 # some of the other nodes already run Proxmox VE 9
 # swarm: ceph rebalances, kill, no fast restart, power off, every 480 s; 0 % of the calls fail
@@ -109,8 +109,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
   repair_dpkg: always
   attempts:
     refresh: 4

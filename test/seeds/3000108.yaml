@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages, a kernel), pve2 (2 packages, a kernel), pve3 (3 packages); proxroll on pve2
 # guests: vm 100 on pve1, vm 101 on pve1
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_to_one":3,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","101":"shutdown"},"patch":{}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":3,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"policy":{"100":"shutdown","101":"shutdown","all":"migrate"},"patch":{}}}
 # swarm: clock, kill, link, new kernel hangs, next boot, person, every 480 s; 0.2 % of the calls fail; away for 1 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -100,7 +100,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 3
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 20
     failed_nodes: 1
   deadlines:
@@ -112,10 +112,10 @@ config:
     rejoin: 10
     run: 240
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
+      all: migrate
     patch: {}
 chance:
   kinds:

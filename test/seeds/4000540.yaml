@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel, OSDs 0 1), pve2 (3 packages, a kernel, OSDs 2 3), pve3 (2 packages, OSDs 4 5), pve4 (3 packages, OSDs 6 7), pve5 (4 packages, a kernel, OSDs 8 9); proxroll on pve5; Ceph: {"monitors":["pve3","pve4","pve5"],"managers":["pve1","pve2"],"mds":["pve5","pve2"],"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: vm 100 on pve1, vm 101 on pve1, ct 102 on pve1, vm 200 on pve2, ct 201 on pve2, ct 202 on pve2, vm 300 on pve3, vm 301 on pve3 deaf, vm 500 on pve5
 # quorum: {}
-# config: {"drain":"always","reboot":"never","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","200":"shutdown","202":"shutdown","301":"shutdown"},"patch":{"101":{"name":"guest101","snapshot":true},"102":{"name":"guest102","snapshot":true},"201":{"name":"guest201","snapshot":true},"202":{"name":"guest202","snapshot":true},"300":{"name":"guest300","snapshot":true},"301":{"name":"guest301","snapshot":true},"500":{"name":"guest500","snapshot":true}}},"excluded_nodes":["pve2"],"moved_packages":"go-on","repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
+# config: {"drain":"always","reboot":"never","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","200":"shutdown","202":"shutdown","301":"shutdown","all":"shutdown"},"patch":{"101":{"name":"guest101","snapshot":true},"102":{"name":"guest102","snapshot":true},"201":{"name":"guest201","snapshot":true},"202":{"name":"guest202","snapshot":true},"300":{"name":"guest300","snapshot":true},"301":{"name":"guest301","snapshot":true},"500":{"name":"guest500","snapshot":true}}},"nodes":{"pve2":{"patch":false}},"on_repository_change":"continue","repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
 # swarm: disk full, guest appears, login, no fast restart, power cycle, storage, torn, every 45 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -349,12 +349,12 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "200": shutdown
       "202": shutdown
       "301": shutdown
+      all: shutdown
     patch:
       "101":
         name: guest101
@@ -377,9 +377,10 @@ config:
       "500":
         name: guest500
         snapshot: true
-  excluded_nodes:
-    - pve2
-  moved_packages: go-on
+  nodes:
+    pve2:
+      patch: false
+  on_repository_change: continue
   repair_dpkg: never
   machines:
     backup:

@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages, a kernel), pve2 (3 packages), pve3 (3 packages), pve4 (1 packages), pve5 (3 packages); proxroll on pve1
 # guests: vm 200 on pve2, vm 300 on pve3 HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"never","return_guests":true,"limits":{"moves_at_once":1,"moves_to_one":3,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{}},"new_kernel":"try-or-block","moved_packages":"go-on","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4"}}},"hooks":{"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"}}}
+# config: {"drain":"auto","reboot":"never","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":3,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{}},"new_kernel":"try-or-block","on_repository_change":"continue","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4"}}},"hooks":{"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"}}}
 # drains pve3
 # some of the other nodes already run Proxmox VE 9
 # swarm: boots without guests, boots without storage, ceph rebalances, guest refuses, hold, kernel error, login, power cycle, service, torn, every 45 s; 0 % of the calls fail
@@ -162,7 +162,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 1
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 0
     failed_nodes: 2
   deadlines:
@@ -173,11 +173,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch: {}
   new_kernel: try-or-block
-  moved_packages: go-on
+  on_repository_change: continue
   machines:
     network:
       kind: unifi

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages), pve2 (7 packages, a kernel), pve3 (9 packages); proxroll on pve3
 # guests: vm 100 on pve1, ct 101 on pve1 stopped local HA, vm 200 on pve2 stopped, vm 300 on pve3 HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"block","type:vm":"migrate-or-shutdown","type:ct":"migrate-or-shutdown","pool:lab":"shutdown","tag:red":"migrate-or-shutdown","tag:blue":"shutdown","guest100":"shutdown"},"patch":{}},"excluded_nodes":["pve3"],"deactivate_rebalance":true,"on_repository_change":"continue","repair_dpkg":"always","machines":{"nas":{"reboot":"always","kind":"omv","host":"192.0.2.5","wave":1,"hold_paths":["/srv/do-not-patch"]},"media":{"kind":"linux","host":"192.0.2.6","hold_paths":["/srv/do-not-patch"]}},"vm_memory":"used","timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"block","type:vm":"migrate-or-shutdown","type:ct":"migrate-or-shutdown","pool:lab":"shutdown","tag:red":"migrate-or-shutdown","tag:blue":"shutdown","guest100":"shutdown"},"patch":{}},"nodes":{"pve3":{"patch":false}},"deactivate_rebalance":true,"on_repository_change":"continue","repair_dpkg":"always","machines":{"nas":{"reboot":"always","kind":"omv","host":"192.0.2.5","wave":1,"hold_paths":["/srv/do-not-patch"]},"media":{"kind":"linux","host":"192.0.2.6","hold_paths":["/srv/do-not-patch"]}},"vm_memory":"used","timer":"approved-plans"}
 # swarm: clock, disk full, guest deleted, guest refuses, link, lists locked, qdevice, service, every 120 s; 0.2 % of the calls fail; pools misbehave; after a step: power cycle, long backup, client work; after a warning: cancel; after a pause: version rejected; after a handover: pause, kill
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -255,8 +255,9 @@ config:
       tag:blue: shutdown
       guest100: shutdown
     patch: {}
-  excluded_nodes:
-    - pve3
+  nodes:
+    pve3:
+      patch: false
   deactivate_rebalance: true
   on_repository_change: continue
   repair_dpkg: always

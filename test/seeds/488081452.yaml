@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (15 packages, a kernel), pve3 (3 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1 HA, vm 101 on pve1, vm 102 on pve1, ct 200 on pve2 HA, vm 201 on pve2 HA, ct 880 on pve1 local, ct 881 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":2,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"default":"shutdown","by_vmid":{"101":"shutdown","102":"shutdown","880":"shutdown","881":"shutdown"},"patch":{"100":{"name":"guest100"},"101":{"name":"guest101","snapshot":true},"880":{"name":"media880","snapshot":"if-possible","backup":"dumps"},"881":{"name":"media881","snapshot":false,"backup":"dumps"}}},"deactivate_proxlb":true,"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"attempts":{"refresh":4,"fetch":3,"guest":2,"upgrade":4,"reboot":1,"other":2},"windows":["sun 05:00-05:33","sun 06:15-06:48","daily 08:00-03:00"],"time_zone":"Europe/Berlin","vm_memory":"used","unchecked_storage":["multipath"],"new_kernel_series_days":60,"restart_for_fixes":"all"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":2,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"policy":{"101":"shutdown","102":"shutdown","880":"shutdown","881":"shutdown","all":"shutdown"},"patch":{"100":{"name":"guest100"},"101":{"name":"guest101","snapshot":true},"880":{"name":"media880","snapshot":"if-possible","backup":"dumps"},"881":{"name":"media881","snapshot":false,"backup":"dumps"}}},"deactivate_proxlb":true,"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"attempts":{"refresh":4,"fetch":3,"guest":2,"upgrade":4,"reboot":1,"other":2},"windows":["sun 05:00-05:33","sun 06:15-06:48","daily 08:00-03:00"],"time_zone":"Europe/Berlin","vm_memory":"used","unchecked_storage":["multipath"],"new_kernel_series_days":60,"restart_for_fixes":"all"}
 # started by the timer, without an approval
 # swarm: flapping, guest deleted, kill, lists locked, service, torn, every 1800 s; 0 % of the calls fail; away for 3 h after a snapshot; after a step: pause, client work, alert, second run, repository moves, guest repository moves; after a warning: alert
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -398,12 +398,12 @@ config:
     rejoin: 10
     run: 240
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "101": shutdown
       "102": shutdown
       "880": shutdown
       "881": shutdown
+      all: shutdown
     patch:
       "100":
         snapshot: false

@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel); proxroll on pve1
 # guests: none
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_to_one":3,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{}},"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"repair_dpkg":"always"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":3,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"shutdown"}},"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"repair_dpkg":"always"}
 # drains pve1
 # some of the other nodes already run Proxmox VE 9
 # swarm: apt lock, guest deleted, kill, login, old kernel, repository moves, every 120 s; 2 % of the calls fail
@@ -37,7 +37,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 3
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 5
     failed_nodes: 2
   deadlines:
@@ -48,8 +48,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid: {}
+    policy:
+      all: shutdown
   upgrade: security
   upgrade_also:
     - pve-*

@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages, a kernel), pve2 (nothing pending), pve3 (3 packages), pve4 (3 packages); proxroll on pve1
 # guests: ct 100 on pve1, vm 101 on pve1, ct 200 on pve2, ct 300 on pve3 HA, ct 301 on pve3, vm 400 on pve4 stopped
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":4,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{"100":"shutdown","101":"shutdown","300":"block","301":"shutdown"}},"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"vm_memory":"used","lead_node":"pve1","lead_days":5,"nodes":{"pve3":{"reboot":"never"}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":4,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","300":"block","301":"shutdown","all":"shutdown","tag:odd":"migrate-with-disks"}},"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"vm_memory":"used","lead_node":"pve1","lead_days":5,"nodes":{"pve3":{"reboot":"never"}}}
 # swarm: next boot, no fast restart, power cycle, qdevice, slow boot, every 45 s; 0 % of the calls fail; away for 3 h after a snapshot; pools misbehave; after a step: long backup, alert, guest repository moves; after a warning: pause; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -181,14 +181,13 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "300": block
       "301": shutdown
+      all: shutdown
+      tag:odd: migrate-with-disks
   upgrade: security
   upgrade_also:
     - pve-*

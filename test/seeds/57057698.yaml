@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages), pve2 (7 packages, a kernel), pve3 (7 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1, ct 101 on pve1, vm 200 on pve2, ct 201 on pve2, ct 300 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"never","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"100":{"name":"guest100","snapshot":true},"101":{"name":"guest101","snapshot":true},"200":{"name":"guest200","snapshot":"keep"},"201":{"name":"guest201","snapshot":"keep"}}},"new_kernel":"boot","repair_dpkg":"never","clean_up":"autoremove","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"}}},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"never","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"100":{"name":"guest100","snapshot":true},"101":{"name":"guest101","snapshot":true},"200":{"name":"guest200","snapshot":"keep"},"201":{"name":"guest201","snapshot":"keep"}}},"new_kernel":"boot","repair_dpkg":"never","clean_up":"autoremove","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"}}},"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: archives locked, boots without guests, ceph rebalances, flapping, guest appears, guest deleted, guest lock, lists locked, no fast restart, every 480 s; 2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -240,8 +240,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "100":
         name: guest100

@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages), pve2 (8 packages), pve3 (6 packages, a kernel); proxroll on pve1
 # guests: vm 200 on pve2, vm 201 on pve2, vm 202 on pve2, vm 300 on pve3 stopped, vm 301 on pve3 stopped local
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"moves_to_one":3,"memory_reserve_percent":0,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"200":"shutdown","202":"shutdown","301":"shutdown"},"patch":{}},"new_kernel":"boot","clean_up":"autoclean","machines":{"backup":{"kind":"pbs","vmid":200,"name":"guest200"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"moves_per_target":3,"memory_reserve_percent":0,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","202":"shutdown","301":"shutdown","all":"migrate"},"patch":{}},"new_kernel":"boot","clean_up":"autoclean","machines":{"backup":{"kind":"pbs","vmid":200,"name":"guest200"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: apt lock, disk full, flapping, person, power off, service, every 120 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -228,7 +228,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 2
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 0
     failed_nodes: 1
   deadlines:
@@ -239,11 +239,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "200": shutdown
       "202": shutdown
       "301": shutdown
+      all: migrate
     patch: {}
   new_kernel: boot
   clean_up: autoclean

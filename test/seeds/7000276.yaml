@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (6 packages), pve3 (6 packages, a kernel), pve4 (7 packages, a kernel), pve5 (nothing pending); proxroll on pve4
 # guests: vm 100 on pve1, vm 101 on pve1, vm 400 on pve4, vm 401 on pve4 stopped
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_to_one":4,"memory_reserve_percent":5,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{}},"new_kernel":"try","repair_dpkg":"always"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":4,"memory_reserve_percent":5,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"}},"new_kernel":"try","repair_dpkg":"always"}
 # swarm: boots without guests, flapping, guest appears, link, login, old kernel, slow boot, every 45 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -146,7 +146,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 3
-    moves_to_one: 4
+    moves_per_target: 4
     memory_reserve_percent: 5
     failed_nodes: 1
   deadlines:
@@ -157,8 +157,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
   new_kernel: try
   repair_dpkg: always
 chance:

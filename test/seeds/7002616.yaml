@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages), pve2 (6 packages), pve3 (8 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1, vm 200 on pve2, vm 201 on pve2, ct 202 on pve2, ct 300 on pve3, vm 301 on pve3 deaf, vm 302 on pve3 stopped
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{}},"new_kernel":"try-or-block","moved_packages":"go-on","clean_up":"autoremove","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"}},"new_kernel":"try-or-block","on_repository_change":"continue","clean_up":"autoremove","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
 # swarm: hold, kill, login, qdevice, repository moves, every 480 s; 2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -171,10 +171,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
   new_kernel: try-or-block
-  moved_packages: go-on
+  on_repository_change: continue
   clean_up: autoremove
   hold_paths:
     - /etc/proxroll/hold

@@ -2,7 +2,7 @@
 # nodes: pve1 (2 packages, a kernel), pve2 (nothing pending), pve3 (2 packages); proxroll on pve1
 # guests: vm 100 on pve1 HA, vm 101 on pve1 HA, ct 200 on pve2 HA, ct 300 on pve3
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_to_one":2,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{}},"upgrade":"security"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"}},"upgrade":"security"}
 # swarm: clock, guest refuses, kill, every 45 s; 2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -78,7 +78,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 4
-    moves_to_one: 2
+    moves_per_target: 2
     memory_reserve_percent: 5
     failed_nodes: 2
   deadlines:
@@ -89,8 +89,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
   upgrade: security
 chance:
   kinds:

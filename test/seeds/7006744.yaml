@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1 local, vm 101 on pve1 local, vm 102 on pve1 local
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown","102":"shutdown"}},"kernel_errors":"warn","deactivate_proxlb":true,"clean_up":"autoremove"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","all":"shutdown"}},"kernel_errors":"warn","deactivate_proxlb":true,"clean_up":"autoremove"}
 # swarm: hang, service, every 45 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -83,11 +83,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "102": shutdown
+      all: shutdown
   kernel_errors: warn
   deactivate_proxlb: true
   clean_up: autoremove

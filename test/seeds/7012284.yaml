@@ -2,7 +2,7 @@
 # nodes: pve1 (9 packages), pve2 (7 packages), pve3 (nothing pending), pve4 (6 packages); proxroll on pve3
 # guests: vm 100 on pve1 HA, ct 101 on pve1 HA, vm 102 on pve1 HA, vm 200 on pve2, vm 201 on pve2 stopped HA, vm 300 on pve3 stopped, vm 400 on pve4 deaf
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{}},"upgrade":"security","clean_up":"autoremove","attempts":{"refresh":3,"fetch":2,"guest":3,"upgrade":2,"reboot":4,"other":2}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"}},"upgrade":"security","clean_up":"autoremove","attempts":{"refresh":3,"fetch":2,"guest":3,"upgrade":2,"reboot":4,"other":2}}
 # swarm: guest refuses, service, every 120 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -175,8 +175,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
   upgrade: security
   clean_up: autoremove
   attempts:

@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages), pve2 (6 packages), pve3 (6 packages, a kernel); proxroll on pve2
 # guests: vm 200 on pve2 HA, vm 300 on pve3, ct 301 on pve3 HA, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"always","reboot":"always","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"default":"migrate","by_vmid":{}},"kernel_errors":"warn","deactivate_proxlb":true}
+# config: {"drain":"always","reboot":"always","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"policy":{"all":"migrate"}},"kernel_errors":"warn","deactivate_proxlb":true}
 # swarm: backup, clock, power cycle, service, every 120 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -129,8 +129,8 @@ config:
     rejoin: 10
     run: 60
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
   kernel_errors: warn
   deactivate_proxlb: true
 chance:

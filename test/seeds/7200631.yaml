@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending); proxroll on pve1
 # guests: vm 100 on pve1 local deaf, ct 101 on pve1, ct 102 on pve1 local
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown","102":"shutdown"},"patch":{}},"new_kernel":"try","reboot_by":"quick","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","all":"shutdown"},"patch":{}},"new_kernel":"try","reboot_by":"quick","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}}}
 # swarm: boots without guests, boots without storage, disk full, guest deleted, hold, power cycle, every 45 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -174,11 +174,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "102": shutdown
+      all: shutdown
     patch: {}
   new_kernel: try
   reboot_by: quick

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages), pve2 (nothing pending), pve3 (5 packages); proxroll on pve2
 # guests: ct 200 on pve2
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":60},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"shutdown"},"by_vmid":{"200":"shutdown"},"patch":{"200":{"name":"guest200","snapshot":true}}},"new_kernel":"boot","moved_packages":"go-on","clean_up":"autoremove"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":60},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","all":"restart","tag:odd":"shutdown"},"patch":{"200":{"name":"guest200","snapshot":true}}},"new_kernel":"boot","on_repository_change":"continue","clean_up":"autoremove"}
 # swarm: apt lock, backup, lists locked, every 120 s; 2 % of the calls fail; away for 168 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -122,17 +122,16 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "200": shutdown
+      all: restart
+      tag:odd: shutdown
     patch:
       "200":
         name: guest200
         snapshot: true
   new_kernel: boot
-  moved_packages: go-on
+  on_repository_change: continue
   clean_up: autoremove
 chance:
   kinds:

@@ -2,7 +2,7 @@
 # nodes: pve1 (2 packages, a kernel), pve2 (3 packages), pve3 (3 packages, a kernel), pve4 (3 packages); proxroll on pve4
 # guests: vm 100 on pve1 stopped, ct 400 on pve4, vm 401 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"always","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1,"moves_to_one":2,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"400":"shutdown","401":"shutdown"}},"kernel_errors":"pause","clean_up":"autoremove","machines":{"pi":{"kind":"linux","host":"10.99.0.250"}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"400":"shutdown","401":"shutdown","all":"shutdown"}},"kernel_errors":"pause","clean_up":"autoremove","machines":{"pi":{"kind":"linux","host":"10.99.0.250"}}}
 # swarm: backup, failing postinst, flapping, guest moved, slow boot, every 120 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -127,7 +127,7 @@ config:
   return_guests: false
   limits:
     moves_at_once: 1
-    moves_to_one: 2
+    moves_per_target: 2
     memory_reserve_percent: 5
     failed_nodes: 2
   deadlines:
@@ -138,10 +138,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "400": shutdown
       "401": shutdown
+      all: shutdown
   kernel_errors: pause
   clean_up: autoremove
   machines:

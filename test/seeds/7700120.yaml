@@ -2,7 +2,7 @@
 # nodes: pve1 (2 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1 local, vm 101 on pve1 local
 # quorum: {}
-# config: {"drain":"auto","reboot":"never","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown"},"patch":{}},"machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101","snapshot":true}},"windows":["sat 22:00-05:34","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","after_first_node":"wait-for-new-kernel","timer":"approved-plans","hooks":{"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"}}}
+# config: {"drain":"auto","reboot":"never","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","all":"shutdown"},"patch":{}},"machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101","snapshot":true}},"windows":["sat 22:00-05:34","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","after_first_node":"wait-for-new-kernel","timer":"approved-plans","hooks":{"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"}}}
 # swarm: backup, ceph rebalances, clock, guest refuses, hang, power cycle, qdevice, every 480 s; 0 % of the calls fail; snapshots fail; after a step: power cycle, client work, alert; after a pause: timer, repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -92,10 +92,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
+      all: shutdown
     patch: {}
   machines:
     backup:

@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages), pve2 (6 packages, a kernel), pve3 (7 packages, a kernel), pve4 (8 packages), pve5 (6 packages, a kernel); proxroll on pve4
 # guests: vm 100 on pve1 HA, vm 101 on pve1 HA, vm 200 on pve2 stopped, ct 201 on pve2, ct 300 on pve3, vm 400 on pve4, vm 401 on pve4 HA, vm 402 on pve4, ct 500 on pve5 HA, vm 501 on pve5 stopped
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":2,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"default":"migrate","by_vmid":{"201":"shutdown","300":"shutdown","400":"shutdown","402":"shutdown"}},"reboot_by":"soft","deactivate_rebalance":true,"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":2,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"policy":{"201":"shutdown","300":"shutdown","400":"shutdown","402":"shutdown","all":"migrate"}},"reboot_by":"soft","deactivate_rebalance":true,"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}}}}
 # started by an operator with the plan that was shown
 # swarm: archives locked, hang, slow boot, storage, every 1800 s; 0 % of the calls fail; away for 1 h after a snapshot; after a step: long backup, client work, alert, guest stopped; after a warning: pause, client work; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -354,12 +354,12 @@ config:
     rejoin: 10
     run: 60
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "201": shutdown
       "300": shutdown
       "400": shutdown
       "402": shutdown
+      all: migrate
   reboot_by: soft
   deactivate_rebalance: true
   machines:

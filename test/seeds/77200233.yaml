@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, OSDs 0 1), pve2 (12 packages, OSDs 2 3), pve3 (9 packages, a kernel, OSDs 4 5), pve4 (12 packages, a kernel, OSDs 6 7), pve5 (12 packages, a kernel, OSDs 8 9); proxroll on pve2; Ceph: {"managers":["pve3","pve2"],"crushNames":{"pve2":"oldname"}}
 # guests: vm 100 on pve1 stopped, ct 200 on pve2 local, vm 400 on pve4 HA, vm 401 on pve4, vm 402 on pve4 HA, vm 500 on pve5 HA, vm 501 on pve5
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"block"},"by_vmid":{"200":"migrate-with-disks","401":"shutdown","501":"shutdown"},"patch":{},"patch_tags":["patch"],"never_patch_tags":["frozen"]},"allow_removals":["libold*"],"machines":{"backup":{"kind":"pbs","vmid":200,"name":"guest200"}},"attempts":{"refresh":4,"fetch":1,"guest":3,"upgrade":3,"reboot":1,"other":1},"windows":["sat 22:00-04:43","sun 05:15-06:14","daily 07:00-02:00"],"time_zone":"UTC"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"migrate-with-disks","401":"shutdown","501":"shutdown","all":"restart","tag:odd":"block"},"patch":{"tag:patch":true,"tag:frozen":"never"}},"allow_removals":["libold*"],"machines":{"backup":{"kind":"pbs","vmid":200,"name":"guest200"}},"attempts":{"refresh":4,"fetch":1,"guest":3,"upgrade":3,"reboot":1,"other":1},"windows":["sat 22:00-04:43","sun 05:15-06:14","daily 07:00-02:00"],"time_zone":"UTC"}
 # started by an operator with the plan that was shown
 # swarm: apt lock, backup, boots without a link, guest lock, power off, every 45 s; 0 % of the calls fail; restarts do damage; after a step: ceph rebalances, client work, repository moves; after a warning: alert; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -346,18 +346,15 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: block
-    by_vmid:
+    policy:
       "200": migrate-with-disks
       "401": shutdown
       "501": shutdown
-    patch: {}
-    patch_tags:
-      - patch
-    never_patch_tags:
-      - frozen
+      all: restart
+      tag:odd: block
+    patch:
+      tag:patch: true
+      tag:frozen: never
   allow_removals:
     - libold*
   machines:

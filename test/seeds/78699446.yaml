@@ -2,7 +2,7 @@
 # nodes: pve1 (12 packages, a kernel), pve2 (13 packages, a kernel), pve3 (11 packages, a kernel); proxroll on pve2
 # guests: ct 100 on pve1 HA, vm 101 on pve1 HA, ct 200 on pve2 HA, vm 201 on pve2 HA deaf, vm 300 on pve3 stopped HA, vm 301 on pve3 stopped, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"201":{"name":"guest201"},"302":{"name":"guest302","update":"update"}}},"repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"}},"nodes":{"pve1":{"reboot":"always"}},"timer":"approved-plans"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"201":{"name":"guest201"},"302":{"name":"guest302","update":"update"}}},"repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"}},"nodes":{"pve1":{"reboot":"always"}},"timer":"approved-plans"}
 # started by an operator with the plan that was shown
 # swarm: clock, disk full, guest deleted, guest moved, new kernel hangs, power cycle, service, every 1800 s; 0 % of the calls fail; restarts do damage; after a step: long backup, alert, guest started, guest repository moves; after a warning: alert, client work; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -308,8 +308,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "201":
         snapshot: false

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages), pve2 (7 packages, a kernel), pve3 (7 packages), pve4 (6 packages, a kernel), pve5 (8 packages, a kernel); proxroll on pve4
 # guests: ct 100 on pve1, vm 101 on pve1, ct 102 on pve1 stopped, vm 200 on pve2, vm 400 on pve4, ct 401 on pve4, ct 402 on pve4, vm 500 on pve5, vm 501 on pve5
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{}},"new_kernel":"try","kernel_errors":"warn","allow_removals":["libold*"],"attempts":{"refresh":4,"fetch":2,"guest":2,"upgrade":1,"reboot":2,"other":4}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"}},"new_kernel":"try","kernel_errors":"warn","allow_removals":["libold*"],"attempts":{"refresh":4,"fetch":2,"guest":2,"upgrade":1,"reboot":2,"other":4}}
 # swarm: boots without a link, clock, disk full, link, new kernel hangs, power cycle, every 120 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -262,8 +262,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
   new_kernel: try
   kernel_errors: warn
   allow_removals:

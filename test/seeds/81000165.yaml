@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (nothing pending), pve3 (4 packages, a kernel), pve4 (4 packages, a kernel); proxroll on pve4
 # guests: vm 100 on pve1 deaf, vm 101 on pve1, ct 102 on pve1, ct 200 on pve2, vm 201 on pve2 stopped
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","all":"migrate","type:ct":"shutdown"},"patch":{"101":{"name":"guest101","update":"update"},"type:ct":true,"type:vm":"never","pool:prod":true,"guest200":{}}},"new_kernel":"try","kernel_errors":"warn","excluded_nodes":["pve1"],"repair_dpkg":"never","clean_up":"autoclean","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6","checks":["http://:80/"]},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"new_kernel_series_days":60,"lead_node":"pve2","lead_days":14}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","all":"migrate","type:ct":"shutdown"},"patch":{"101":{"name":"guest101","update":"update"},"type:ct":true,"type:vm":"never","pool:prod":true,"guest200":{}}},"new_kernel":"try","kernel_errors":"warn","nodes":{"pve1":{"patch":false}},"repair_dpkg":"never","clean_up":"autoclean","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6","checks":["http://:80/"]},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"new_kernel_series_days":60,"lead_node":"pve2","lead_days":14}
 # targets: node:pve2, machine:nas, 101
 # swarm: flapping, guest deleted, link, lists locked, login, next boot, service, torn, every 45 s; 2 % of the calls fail; away for 8 h after a snapshot; after a step: ceph rebalances, client work, alert, guest repository moves; after a warning: pause; after a pause: guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -288,14 +288,18 @@ config:
         snapshot: false
         name: guest101
         update: update
-      type:ct: { snapshot: false }
+      type:ct:
+        snapshot: false
       type:vm: never
-      pool:prod: { snapshot: false }
-      guest200: { snapshot: false }
+      pool:prod:
+        snapshot: false
+      guest200:
+        snapshot: false
   new_kernel: try
   kernel_errors: warn
-  excluded_nodes:
-    - pve1
+  nodes:
+    pve1:
+      patch: false
   repair_dpkg: never
   clean_up: autoclean
   machines:

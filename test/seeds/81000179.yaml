@@ -2,7 +2,7 @@
 # nodes: pve1 (12 packages, a kernel), pve2 (11 packages, a kernel), pve3 (10 packages, a kernel), pve4 (11 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1, vm 101 on pve1, ct 200 on pve2, ct 201 on pve2 local deaf, vm 202 on pve2, vm 300 on pve3, vm 400 on pve4, vm 401 on pve4 local, vm 402 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"restart"},"by_vmid":{"201":"shutdown","401":"shutdown"},"patch":{}},"repair_dpkg":"always","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"pi":{"kind":"linux","host":"10.99.0.250"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"after_first_node":"wait-for-new-kernel"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"201":"shutdown","401":"shutdown","all":"restart","tag:odd":"restart"},"patch":{}},"repair_dpkg":"always","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"pi":{"kind":"linux","host":"10.99.0.250"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"after_first_node":"wait-for-new-kernel"}
 # swarm: guest appears, guest moved, old kernel, repository moves, slow boot, storage, every 1800 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: ceph rebalances, client work, alert, alertmanager down, lists refreshed; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -387,12 +387,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: restart
-    by_vmid:
+    policy:
       "201": shutdown
       "401": shutdown
+      all: restart
+      tag:odd: restart
     patch: {}
   repair_dpkg: always
   clean_up: autoremove

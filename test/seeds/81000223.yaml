@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (6 packages, a kernel), pve3 (6 packages), pve4 (8 packages, a kernel), pve5 (nothing pending), pve6 (7 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1, vm 101 on pve1 stopped, vm 200 on pve2, vm 300 on pve3 HA, vm 301 on pve3 HA, vm 302 on pve3 HA, vm 500 on pve5 local, vm 501 on pve5 HA, ct 502 on pve5 local, ct 600 on pve6 stopped HA, ct 601 on pve6, vm 602 on pve6
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":1,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"301":"shutdown","500":"shutdown","502":"shutdown","601":"shutdown","602":"shutdown"}},"reboot_by":"auto","on_repository_change":"continue","timer":"approved-plans"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":1,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"301":"shutdown","500":"shutdown","502":"shutdown","601":"shutdown","602":"shutdown","all":"migrate"}},"reboot_by":"auto","on_repository_change":"continue","timer":"approved-plans"}
 # swarm: clock, hang, kill, slow boot, storage, every 120 s; 0.2 % of the calls fail; snapshots fail; after a step: pause, long backup, client work, alert, version rejected; after a warning: pause; after a pause: timer, repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -268,13 +268,13 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "301": shutdown
       "500": shutdown
       "502": shutdown
       "601": shutdown
       "602": shutdown
+      all: migrate
   reboot_by: auto
   on_repository_change: continue
   timer: approved-plans

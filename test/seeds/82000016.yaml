@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages, a kernel), pve2 (6 packages), pve3 (8 packages); proxroll on pve1
 # guests: vm 100 on pve1, vm 101 on pve1 stopped, vm 102 on pve1 HA, vm 200 on pve2 stopped, vm 300 on pve3 HA, vm 301 on pve3 stopped, ct 302 on pve3 HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","102":"shutdown","302":"shutdown"}},"new_kernel":"try","deactivate_rebalance":true,"on_repository_change":"continue","attempts":{"refresh":3,"fetch":3,"guest":4,"upgrade":1,"reboot":1,"other":4},"nodes":{"pve3":{}},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","102":"shutdown","302":"shutdown","all":"migrate"}},"new_kernel":"try","deactivate_rebalance":true,"on_repository_change":"continue","attempts":{"refresh":3,"fetch":3,"guest":4,"upgrade":1,"reboot":1,"other":4},"nodes":{"pve3":{}},"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: apt lock, failing postinst, flapping, guest appears, guest lock, guest moved, guest refuses, lists locked, next boot, slow boot, every 120 s; 0 % of the calls fail; after a step: power cycle, ceph rebalances, client work, alert, lists refreshed, manual shutdown; after a pause: timer, repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -189,11 +189,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "102": shutdown
       "302": shutdown
+      all: migrate
   new_kernel: try
   deactivate_rebalance: true
   on_repository_change: continue

@@ -2,7 +2,7 @@
 # nodes: pve1 (11 packages, a kernel), pve2 (12 packages, a kernel); proxroll on pve2
 # guests: ct 200 on pve2, vm 201 on pve2, vm 202 on pve2
 # quorum: {"qdevice":{}}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":1,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"block"},"by_vmid":{},"patch":{},"patch_tags":["patch"],"never_patch_tags":["frozen"]},"new_kernel":"boot","clean_up":"none","attempts":{"refresh":3,"fetch":1,"guest":2,"upgrade":4,"reboot":4,"other":3}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":1,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"restart","tag:odd":"block"},"patch":{"tag:patch":true,"tag:frozen":"never"}},"new_kernel":"boot","clean_up":"none","attempts":{"refresh":3,"fetch":1,"guest":2,"upgrade":4,"reboot":4,"other":3}}
 # started by the timer, without an approval
 # swarm: disk full, guest moved, hang, power cycle, power off, slow boot, every 1800 s; 0 % of the calls fail; after a step: power cycle, ceph rebalances, long backup, alert, guest started, lists refreshed, repository moves; after a warning: alert, client work; after a pause: guest repository moves; after a handover: pause, kill
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -170,15 +170,12 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: block
-    by_vmid: {}
-    patch: {}
-    patch_tags:
-      - patch
-    never_patch_tags:
-      - frozen
+    policy:
+      all: restart
+      tag:odd: block
+    patch:
+      tag:patch: true
+      tag:frozen: never
   new_kernel: boot
   clean_up: none
   attempts:

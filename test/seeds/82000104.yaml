@@ -2,7 +2,7 @@
 # nodes: pve1 (9 packages, OSDs 0 1), pve2 (6 packages, a kernel, OSDs 2 3), pve3 (5 packages, a kernel, OSDs 4 5), pve4 (8 packages, a kernel, OSDs 6 7), pve5 (8 packages, a kernel, OSDs 8 9), pve6 (8 packages, a kernel, OSDs 10 11); proxroll on pve4; Ceph: {"monitors":["pve4","pve5","pve6"],"managers":["pve4","pve3"],"mds":["pve3","pve1"],"outdated":["pve4","osd.11"],"rebalancingMs":480000}
 # guests: ct 100 on pve1, ct 101 on pve1 stopped, ct 300 on pve3, vm 301 on pve3 deaf, ct 302 on pve3, vm 400 on pve4, vm 500 on pve5, vm 501 on pve5, ct 600 on pve6, vm 601 on pve6, ct 602 on pve6
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","300":"shutdown","301":"shutdown","302":"shutdown","400":"shutdown","500":"shutdown","501":"shutdown","600":"shutdown","602":"shutdown"},"canaries":{"300":"guest300"}},"new_kernel":"try","excluded_nodes":["pve6"],"repair_dpkg":"always","windows":["sun 05:00-05:35","sun 06:15-07:00","daily 08:00-03:00"],"time_zone":"Europe/Berlin","new_kernel_series_days":60,"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"policy":{"100":"shutdown","300":"shutdown","301":"shutdown","302":"shutdown","400":"shutdown","500":"shutdown","501":"shutdown","600":"shutdown","602":"shutdown","all":"shutdown"},"canaries":{"300":"guest300"}},"new_kernel":"try","nodes":{"pve6":{"patch":false}},"repair_dpkg":"always","windows":["sun 05:00-05:35","sun 06:15-07:00","daily 08:00-03:00"],"time_zone":"Europe/Berlin","new_kernel_series_days":60,"timer":"approved-plans"}
 # swarm: boots without guests, guest lock, hold, link, login, storage, every 1800 s; 0 % of the calls fail; snapshots fail; after a step: long backup, client work, alert, alertmanager down, guest repository moves, patched node gets worse; after a warning: alert; after a pause: cancel, guest repository moves
 intent: A cancelled run must not be blamed for an OSD that has crashed by itself
 world: empty
@@ -404,8 +404,7 @@ config:
     rejoin: 10
     run: 240
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "300": shutdown
       "301": shutdown
@@ -415,11 +414,13 @@ config:
       "501": shutdown
       "600": shutdown
       "602": shutdown
+      all: shutdown
     canaries:
       "300": guest300
   new_kernel: try
-  excluded_nodes:
-    - pve6
+  nodes:
+    pve6:
+      patch: false
   repair_dpkg: always
   windows:
     - sun 05:00-05:35

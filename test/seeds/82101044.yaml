@@ -2,7 +2,7 @@
 # nodes: pve1 (9 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false}}},"new_kernel":"try","kernel_errors":"warn","on_repository_change":"continue","windows":["sun 05:00-05:43","sun 06:15-07:05","daily 08:00-03:00"],"time_zone":"Europe/Berlin","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"nodes":{"pve1":{"reboot":"never"}},"timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","all":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false}}},"new_kernel":"try","kernel_errors":"warn","on_repository_change":"continue","windows":["sun 05:00-05:43","sun 06:15-07:05","daily 08:00-03:00"],"time_zone":"Europe/Berlin","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"nodes":{"pve1":{"reboot":"never"}},"timer":"approved-plans"}
 # started by an operator with the plan that was shown
 # targets: 100, machine:network, node:pve1
 # swarm: disk full, new kernel hangs, every 1800 s; 0 % of the calls fail; after a step: power cycle, client work, version rejected, patched node gets worse, maintenance ended; after a warning: pause, alert; after a pause: repository moves, guest repository moves; after a handover: kill
@@ -125,9 +125,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
+      all: shutdown
     patch:
       "100":
         name: guest100

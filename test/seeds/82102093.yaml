@@ -2,7 +2,7 @@
 # nodes: pve1 (11 packages, a kernel), pve2 (12 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1 stopped deaf, vm 101 on pve1 deaf, vm 102 on pve1
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"101":"shutdown","102":"block"},"patch":{}},"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"on_repository_change":"continue","machines":{"backup":{"kind":"pbs","vmid":102,"name":"guest102"},"pi":{"kind":"linux","host":"10.99.0.250"}},"windows":["sun 04:00-04:34","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"after_first_node":"wait-for-new-kernel","nodes":{"pve1":{"reboot":"never","upgrade":"full"}}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"101":"shutdown","102":"block","all":"migrate"},"patch":{}},"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"on_repository_change":"continue","machines":{"backup":{"kind":"pbs","vmid":102,"name":"guest102"},"pi":{"kind":"linux","host":"10.99.0.250"}},"windows":["sun 04:00-04:34","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"after_first_node":"wait-for-new-kernel","nodes":{"pve1":{"reboot":"never","upgrade":"full"}}}
 # swarm: apt lock, guest moved, login, no fast restart, every 45 s; 0 % of the calls fail; snapshots fail; after a step: client work, alertmanager down, repository moves, guest repository moves, patched node gets worse; after a warning: client work; after a pause: repository moves, guest repository moves; after a handover: kill, power cycle
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -198,10 +198,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "101": shutdown
       "102": block
+      all: migrate
     patch: {}
   upgrade: security
   upgrade_also:

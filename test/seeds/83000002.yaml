@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending, OSDs 0 1), pve2 (4 packages, OSDs 2 3), pve3 (3 packages, OSDs 4 5), pve4 (4 packages, a kernel, OSDs 6 7), pve5 (4 packages, OSDs 8 9); proxroll on pve1; Ceph: {"monitors":["pve3","pve4","pve5"],"managers":["pve1","pve2"],"outdated":["pve3","osd.8"],"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: vm 100 on pve1, vm 101 on pve1 stopped, vm 200 on pve2, vm 300 on pve3 stopped, ct 301 on pve3, vm 500 on pve5, vm 501 on pve5, vm 502 on pve5
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":180,"moves_per_target":1,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{}},"allow_removals":["libold*"],"machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6","checks":["tcp://:80"]}},"windows":["sat 22:00-04:44","sun 05:15-06:00","daily 07:00-02:00"],"time_zone":"UTC","after_first_node":"wait","never_migrate_to":["pve4"],"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":180,"moves_per_target":1,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","tag:odd":"migrate-with-disks"}},"allow_removals":["libold*"],"machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6","checks":["tcp://:80"]}},"windows":["sat 22:00-04:44","sun 05:15-06:00","daily 07:00-02:00"],"time_zone":"UTC","after_first_node":"wait","nodes":{"pve4":{"receive_guests":false}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
 # started by an operator with the plan that was shown
 # only pve3, pve2
 # swarm: boots without guests, ceph rebalances, clock, hang, kernel error, old kernel, qdevice, every 480 s; 0 % of the calls fail; after a step: ceph rebalances, long backup, client work, guest started, patched node gets worse; after a pause: guest repository moves; after a handover: pause, kill
@@ -285,10 +285,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid: {}
+    policy:
+      all: migrate
+      tag:odd: migrate-with-disks
   allow_removals:
     - libold*
   machines:
@@ -307,8 +306,9 @@ config:
     - daily 07:00-02:00
   time_zone: UTC
   after_first_node: wait
-  never_migrate_to:
-    - pve4
+  nodes:
+    pve4:
+      receive_guests: false
   harmless_ceph_checks:
     - POOL_NO_REDUNDANCY
 chance:

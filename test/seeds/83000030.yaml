@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (nothing pending), pve3 (3 packages); proxroll on pve2
 # guests: vm 200 on pve2 stopped deaf, vm 201 on pve2, ct 300 on pve3, ct 301 on pve3 HA
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"shutdown","type:ct":"shutdown","tag:blue":"shutdown"},"patch":{}},"reboot_by":"auto","deactivate_proxlb":true,"machines":{"backup":{"kind":"pbs","vmid":301,"name":"guest301"}},"windows":["sun 05:00-05:34","sun 06:15-06:49","daily 08:00-03:00"],"time_zone":"Europe/Berlin","reboot_by_node":{"pve3":"soft"},"new_kernel_series_days":60,"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","timeout_minutes":20,"retry_minutes":5,"only":["type:ct","tag:red"]}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"shutdown","type:ct":"shutdown","tag:blue":"shutdown"},"patch":{}},"reboot_by":"auto","deactivate_proxlb":true,"machines":{"backup":{"kind":"pbs","vmid":301,"name":"guest301"}},"windows":["sun 05:00-05:34","sun 06:15-06:49","daily 08:00-03:00"],"time_zone":"Europe/Berlin","nodes":{"pve3":{"reboot_by":"soft"}},"new_kernel_series_days":60,"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","timeout_minutes":20,"retry_minutes":5,"only":["type:ct","tag:red"]}}}
 # started by the timer, without an approval
 # swarm: boots without guests, clock, disk full, flapping, guest moved, kill, storage, every 1800 s; 0 % of the calls fail; restarts do damage; after a step: client work, alert, maintenance ended; after a warning: alert; after a pause: timer, version rejected; after a handover: pause
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -175,8 +175,9 @@ config:
     - sun 06:15-06:49
     - daily 08:00-03:00
   time_zone: Europe/Berlin
-  reboot_by_node:
-    pve3: soft
+  nodes:
+    pve3:
+      reboot_by: soft
   new_kernel_series_days: 60
   hooks:
     guests:

@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, OSDs 0 1), pve2 (8 packages, a kernel, OSDs 2 3), pve3 (5 packages, OSDs 4 5); proxroll on pve1; Ceph: {"managers":["pve2","pve1"],"crushNames":{"pve1":"oldname"},"rebalancingMs":780000}
 # guests: vm 200 on pve2, vm 201 on pve2, vm 300 on pve3 local, ct 301 on pve3 HA, vm 302 on pve3 HA
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"200":"shutdown","300":"shutdown","301":"shutdown"}},"new_kernel":"try-or-block","reboot_by":"auto","kernel_errors":"pause","on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"storage_servers":{"nas":"10.98.1.44"},"attempts":{"refresh":4,"fetch":3,"guest":2,"upgrade":4,"reboot":2,"other":2},"new_kernel_series_days":0,"timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","300":"shutdown","301":"shutdown","all":"migrate"}},"new_kernel":"try-or-block","reboot_by":"auto","kernel_errors":"pause","on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"storage_servers":{"nas":"10.98.1.44"},"attempts":{"refresh":4,"fetch":3,"guest":2,"upgrade":4,"reboot":2,"other":2},"new_kernel_series_days":0,"timer":"approved-plans"}
 # started by an operator with the plan that was shown
 # swarm: guest moved, link, new kernel hangs, old kernel, torn, every 120 s; 2 % of the calls fail; away for 1 h after a snapshot; snapshots fail; after a step: ceph rebalances, client work, alert, version rejected, manual shutdown; after a warning: client work; after a pause: repository moves, guest repository moves; after a handover: cancel, pause
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -210,11 +210,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "200": shutdown
       "300": shutdown
       "301": shutdown
+      all: migrate
   new_kernel: try-or-block
   reboot_by: auto
   kernel_errors: pause

@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1 stopped local
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":4,"memory_reserve_percent":0,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown"}},"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"}}},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"new_kernel_series_days":60,"timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":4,"memory_reserve_percent":0,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","all":"shutdown"}},"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"}}},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"new_kernel_series_days":60,"timer":"approved-plans"}
 # swarm: failing postinst, hold, link, every 120 s; 2 % of the calls fail; after a step: alert, lists refreshed; after a pause: timer, repository moves, guest repository moves; after a handover: cancel, pause, power cycle
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -142,9 +142,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
+      all: shutdown
   on_repository_change: continue
   machines:
     nas:

@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages), pve2 (6 packages), pve3 (8 packages, a kernel), pve4 (7 packages, a kernel), pve5 (nothing pending), pve6 (nothing pending); proxroll on pve4
 # guests: ct 200 on pve2 HA, vm 201 on pve2, vm 202 on pve2 stopped, vm 300 on pve3, vm 301 on pve3, vm 302 on pve3, vm 400 on pve4, vm 401 on pve4, vm 402 on pve4, vm 600 on pve6, vm 601 on pve6 stopped, vm 602 on pve6 deaf
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"400":"shutdown","402":"shutdown"},"patch":{}},"new_kernel":"boot","allow_removals":["libold*"],"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6","checks":["http://:80/"]},"backup":{"kind":"pbs","vmid":200,"name":"guest200"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}}},"attempts":{"refresh":3,"fetch":4,"guest":4,"upgrade":1,"reboot":3,"other":3},"never_migrate_to":["pve2"],"backups":{"newest":"3d"},"new_kernel_series_days":60,"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"400":"shutdown","402":"shutdown","all":"migrate"},"patch":{}},"new_kernel":"boot","allow_removals":["libold*"],"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6","checks":["http://:80/"]},"backup":{"kind":"pbs","vmid":200,"name":"guest200"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}}},"attempts":{"refresh":3,"fetch":4,"guest":4,"upgrade":1,"reboot":3,"other":3},"nodes":{"pve2":{"receive_guests":false}},"backups":{"newest":"3d"},"new_kernel_series_days":60,"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: apt lock, boots without guests, disk full, qdevice, service, every 480 s; 0 % of the calls fail; away for 3 h after a snapshot; after a step: power cycle, client work, alert, guest repository moves, manual shutdown; after a warning: pause; after a pause: repository moves, guest repository moves; after a handover: kill, power cycle
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -447,10 +447,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "400": shutdown
       "402": shutdown
+      all: migrate
     patch: {}
   new_kernel: boot
   allow_removals:
@@ -493,8 +493,9 @@ config:
     upgrade: 1
     reboot: 3
     other: 3
-  never_migrate_to:
-    - pve2
+  nodes:
+    pve2:
+      receive_guests: false
   backups:
     newest: 3d
   new_kernel_series_days: 60

@@ -2,7 +2,7 @@
 # nodes: pve1 (16 packages, a kernel, OSDs 0 1), pve2 (18 packages, a kernel, OSDs 2 3), pve3 (17 packages, a kernel, OSDs 4 5); proxroll on pve3; Ceph: {"managers":["pve1","pve3"],"mds":["pve3","pve1"],"outOsds":[3],"rebalancingMs":420000}
 # guests: vm 100 on pve1, vm 101 on pve1 local deaf, vm 200 on pve2, vm 201 on pve2 local deaf, ct 202 on pve2 local, ct 300 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"restart"},"by_vmid":{"101":"leave","201":"leave","202":"leave"},"patch":{"101":{"name":"guest101","snapshot":false},"200":{"name":"guest200","snapshot":false},"300":{"name":"guest300","snapshot":false}},"canaries":{"200":"guest200","201":"guest201"}},"deactivate_proxlb":true,"upgrade":"security","clean_up":"autoremove","windows":["sun 05:00-05:33","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","after_first_node":"wait","vm_memory":"used","timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"101":"leave","201":"leave","202":"leave","all":"migrate","tag:odd":"restart"},"patch":{"101":{"name":"guest101","snapshot":false},"200":{"name":"guest200","snapshot":false},"300":{"name":"guest300","snapshot":false}},"canaries":{"200":"guest200","201":"guest201"}},"deactivate_proxlb":true,"upgrade":"security","clean_up":"autoremove","windows":["sun 05:00-05:33","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","after_first_node":"wait","vm_memory":"used","timer":"approved-plans"}
 # only pve1
 # swarm: clock, service, every 45 s; 0.2 % of the calls fail; snapshots fail; after a step: long backup, alert, second run; after a warning: cancel, alert; after a pause: timer, repository moves, guest repository moves; after a handover: kill
 intent: The report of a run that was cancelled during a reboot must name the guest that was left on the node
@@ -363,13 +363,12 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: restart
-    by_vmid:
+    policy:
       "101": leave
       "201": leave
       "202": leave
+      all: migrate
+      tag:odd: restart
     patch:
       "101":
         name: guest101

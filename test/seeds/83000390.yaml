@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages, a kernel), pve2 (6 packages, a kernel), pve3 (nothing pending), pve4 (7 packages, a kernel), pve5 (7 packages); proxroll on pve5
 # guests: vm 100 on pve1 HA, vm 200 on pve2, vm 300 on pve3, ct 500 on pve5 HA, ct 501 on pve5 HA, vm 502 on pve5 stopped HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"leave"},"by_vmid":{},"patch":{"100":{"name":"guest100"},"501":{"name":"guest501"}}},"new_kernel":"try","deactivate_rebalance":true,"repair_dpkg":"never","attempts":{"refresh":4,"fetch":3,"guest":3,"upgrade":2,"reboot":2,"other":1},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"nodes":{"pve4":{"reboot":"never"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","tag:odd":"leave"},"patch":{"100":{"name":"guest100"},"501":{"name":"guest501"}}},"new_kernel":"try","deactivate_rebalance":true,"repair_dpkg":"never","attempts":{"refresh":4,"fetch":3,"guest":3,"upgrade":2,"reboot":2,"other":1},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"nodes":{"pve4":{"reboot":"never"}}}
 # started by an operator with the plan that was shown
 # swarm: apt lock, clock, disk full, repository moves, slow boot, storage, every 1800 s; 0 % of the calls fail; away for 8 h after a snapshot; restarts do damage; after a step: ceph rebalances, long backup, alert, guest started; after a warning: cancel; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -344,10 +344,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: leave
-    by_vmid: {}
+    policy:
+      all: migrate
+      tag:odd: leave
     patch:
       "100":
         snapshot: false

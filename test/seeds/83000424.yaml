@@ -2,7 +2,7 @@
 # nodes: pve1 (2 packages, a kernel), pve2 (2 packages), pve3 (nothing pending), pve4 (3 packages, a kernel), pve5 (4 packages, a kernel), pve6 (1 packages); proxroll on pve4
 # guests: vm 100 on pve1 local, ct 101 on pve1 HA, ct 200 on pve2, vm 201 on pve2, ct 202 on pve2, vm 300 on pve3, vm 400 on pve4, ct 500 on pve5, vm 600 on pve6, vm 601 on pve6
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","200":"shutdown","202":"shutdown","500":"shutdown"},"patch":{},"canaries":{"300":"guest300"}},"kernel_errors":"pause","repair_dpkg":"never","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6","checks":["tcp://:80"]},"backup":{"kind":"pbs","vmid":101,"name":"guest101"}},"attempts":{"refresh":1,"fetch":3,"guest":1,"upgrade":4,"reboot":2,"other":2},"windows":["sat 22:00-04:34","sun 05:15-06:04","daily 07:00-02:00"],"time_zone":"UTC"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","200":"shutdown","202":"shutdown","500":"shutdown","all":"migrate"},"patch":{},"canaries":{"300":"guest300"}},"kernel_errors":"pause","repair_dpkg":"never","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6","checks":["tcp://:80"]},"backup":{"kind":"pbs","vmid":101,"name":"guest101"}},"attempts":{"refresh":1,"fetch":3,"guest":1,"upgrade":4,"reboot":2,"other":2},"windows":["sat 22:00-04:34","sun 05:15-06:04","daily 07:00-02:00"],"time_zone":"UTC"}
 # started by an operator with the plan that was shown
 # swarm: backup, link, person, service, every 1800 s; 0 % of the calls fail; after a step: client work; after a warning: cancel, client work; after a pause: repository moves
 intent: The report must give no downtime for a canary whose restart was refused
@@ -302,12 +302,12 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "200": shutdown
       "202": shutdown
       "500": shutdown
+      all: migrate
     patch: {}
     canaries:
       "300": guest300

@@ -2,7 +2,7 @@
 # nodes: pve1 (12 packages, a kernel), pve2 (10 packages, a kernel), pve3 (11 packages, a kernel), pve4 (12 packages, a kernel), pve5 (nothing pending); proxroll on pve1
 # guests: ct 100 on pve1, ct 101 on pve1, ct 102 on pve1 deaf, ct 300 on pve3 local, vm 500 on pve5, vm 501 on pve5
 # quorum: {}
-# config: {"drain":"always","reboot":"never","return_guests":true,"limits":{"moves_at_once":3,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","101":"shutdown","102":"shutdown","300":"shutdown"},"patch":{}},"excluded_nodes":["pve5"],"on_repository_change":"continue","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":500,"name":"guest500"}},"windows":["sun 05:00-05:48","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","new_kernel_series_days":60,"timer":"approved-plans","hooks":{"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines","timeout_minutes":20,"retry_minutes":5},"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
+# config: {"drain":"always","reboot":"never","return_guests":true,"limits":{"moves_at_once":3,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","300":"shutdown","all":"migrate"},"patch":{}},"nodes":{"pve5":{"patch":false}},"on_repository_change":"continue","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":500,"name":"guest500"}},"windows":["sun 05:00-05:48","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","new_kernel_series_days":60,"timer":"approved-plans","hooks":{"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines","timeout_minutes":20,"retry_minutes":5},"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
 # swarm: old kernel, power cycle, power off, every 1800 s; 0 % of the calls fail; away for 168 h after a snapshot; after a step: cancel, ceph rebalances, client work, alert, alertmanager down, version rejected; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -403,15 +403,16 @@ config:
     rejoin: 10
     run: 240
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "102": shutdown
       "300": shutdown
+      all: migrate
     patch: {}
-  excluded_nodes:
-    - pve5
+  nodes:
+    pve5:
+      patch: false
   on_repository_change: continue
   repair_dpkg: always
   machines:

@@ -2,7 +2,7 @@
 # nodes: pve1 (9 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1 local, ct 101 on pve1 local
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":4,"memory_reserve_percent":0,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown"},"patch":{},"patch_all":true,"never_patch_tags":["frozen"]},"clean_up":"none","attempts":{"refresh":3,"fetch":2,"guest":2,"upgrade":2,"reboot":4,"other":1},"windows":["sun 04:00-04:35","sun 05:15-05:50","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"hooks":{"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":4,"memory_reserve_percent":0,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"policy":{"100":"shutdown","101":"shutdown","all":"shutdown"},"patch":{"all":true,"tag:frozen":"never"}},"clean_up":"none","attempts":{"refresh":3,"fetch":2,"guest":2,"upgrade":2,"reboot":4,"other":1},"windows":["sun 04:00-04:35","sun 05:15-05:50","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"hooks":{"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"}}}
 # swarm: failing postinst, hang, power off, service, torn, every 45 s; 0 % of the calls fail; away for 168 h after a snapshot; snapshots fail; restarts do damage; after a step: ceph rebalances, client work, guest repository moves; after a warning: cancel, alert
 intent: Whatever goes wrong, nothing must break, and the run must end when a person cancels it
 world: empty
@@ -146,14 +146,13 @@ config:
     rejoin: 10
     run: 60
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
-    patch: {}
-    patch_all: true
-    never_patch_tags:
-      - frozen
+      all: shutdown
+    patch:
+      all: true
+      tag:frozen: never
   clean_up: none
   attempts:
     refresh: 3

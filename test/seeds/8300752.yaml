@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages, a kernel), pve2 (8 packages, a kernel), pve3 (8 packages, a kernel); proxroll on pve3
 # guests: vm 100 on pve1, vm 101 on pve1 stopped local, ct 200 on pve2
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"moves_to_one":3,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","101":"shutdown","200":"shutdown"}},"reboot_by":"soft","deactivate_proxlb":true,"timer":"approved-plans"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"moves_per_target":3,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","200":"shutdown","all":"migrate"}},"reboot_by":"soft","deactivate_proxlb":true,"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: failing postinst, guest refuses, kill, every 45 s; 2 % of the calls fail; away for 8 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -159,7 +159,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 2
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 20
     failed_nodes: 2
   deadlines:
@@ -170,11 +170,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "200": shutdown
+      all: migrate
   reboot_by: soft
   deactivate_proxlb: true
   timer: approved-plans

@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, OSDs 0 1), pve2 (5 packages, OSDs 2 3), pve3 (5 packages, OSDs 4 5), pve4 (5 packages, OSDs 6 7), pve5 (5 packages, OSDs 8 9); proxroll on pve3; Ceph: {"monitors":["pve3","pve4","pve5"],"managers":["pve1","pve2"],"mds":["pve4","pve5"],"outdated":["pve5","osd.0"]}
 # guests: vm 100 on pve1 HA, vm 101 on pve1 HA, ct 102 on pve1 HA, vm 200 on pve2 local deaf, vm 201 on pve2 HA, vm 202 on pve2 local, ct 300 on pve3 HA, ct 301 on pve3, vm 400 on pve4 HA, vm 401 on pve4 HA deaf, vm 402 on pve4 local, vm 500 on pve5, vm 501 on pve5, ct 502 on pve5 HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_to_one":1,"memory_reserve_percent":20,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"default":"migrate","by_tag":{"odd":"shutdown"},"by_vmid":{"200":"leave","202":"leave","402":"leave"}},"deactivate_rebalance":true,"repair_dpkg":"always"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":1,"memory_reserve_percent":20,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"policy":{"200":"leave","202":"leave","402":"leave","all":"migrate","tag:odd":"shutdown"}},"deactivate_rebalance":true,"repair_dpkg":"always"}
 # swarm: lists locked, person, power off, every 120 s; 0 % of the calls fail; away for 1 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -297,7 +297,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 3
-    moves_to_one: 1
+    moves_per_target: 1
     memory_reserve_percent: 20
     failed_nodes: 0
   deadlines:
@@ -309,13 +309,12 @@ config:
     rejoin: 10
     run: 240
   guests:
-    default: migrate
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "200": leave
       "202": leave
       "402": leave
+      all: migrate
+      tag:odd: shutdown
   deactivate_rebalance: true
   repair_dpkg: always
 chance:

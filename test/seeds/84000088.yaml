@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (7 packages, a kernel), pve3 (7 packages); proxroll on pve3
 # guests: vm 200 on pve2, vm 201 on pve2, ct 300 on pve3
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"200":"shutdown","201":"shutdown","300":"shutdown"},"patch":{},"patch_all":true,"never_patch_tags":["frozen"]},"repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":300,"name":"guest300"}}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","201":"shutdown","300":"shutdown","all":"migrate"},"patch":{"all":true,"tag:frozen":"never"}},"repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":300,"name":"guest300"}}}
 # started by an operator with the plan that was shown
 # swarm: apt lock, guest appears, guest deleted, kernel error, link, qdevice, every 120 s; 0.2 % of the calls fail; away for 3 h after a snapshot; after a step: power cycle, client work, alert, manual maintenance; after a warning: pause; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -179,15 +179,14 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "200": shutdown
       "201": shutdown
       "300": shutdown
-    patch: {}
-    patch_all: true
-    never_patch_tags:
-      - frozen
+      all: migrate
+    patch:
+      all: true
+      tag:frozen: never
   repair_dpkg: always
   machines:
     backup:

@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages), pve2 (3 packages), pve3 (nothing pending), pve4 (3 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1, ct 101 on pve1, ct 102 on pve1, vm 200 on pve2, vm 201 on pve2, ct 400 on pve4, ct 401 on pve4, vm 402 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown","201":"shutdown","400":"shutdown","402":"shutdown"},"patch":{}},"allow_removals":["libold*"],"moved_packages":"go-on","repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"hooks":{"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","201":"shutdown","400":"shutdown","402":"shutdown","all":"shutdown"},"patch":{}},"allow_removals":["libold*"],"on_repository_change":"continue","repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"hooks":{"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
 # swarm: clock, flapping, guest moved, login, power off, repository moves, every 480 s; 0 % of the calls fail; away for 8 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -252,17 +252,17 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "201": shutdown
       "400": shutdown
       "402": shutdown
+      all: shutdown
     patch: {}
   allow_removals:
     - libold*
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: always
   machines:
     backup:

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel), pve2 (nothing pending), pve3 (7 packages); proxroll on pve1
 # guests: ct 200 on pve2, vm 300 on pve3, vm 301 on pve3 stopped, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"moves_to_one":3,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"200":{"name":"guest200","snapshot":true},"300":{"name":"guest300","snapshot":false},"301":{"name":"guest301","snapshot":true},"302":{"name":"guest302","snapshot":true}}},"kernel_errors":"pause","excluded_nodes":["pve1"],"windows":["sun 05:00-06:30","sun 07:10-23:59"],"time_zone":"Europe/Berlin","timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"moves_per_target":3,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"200":{"name":"guest200","snapshot":true},"300":{"name":"guest300","snapshot":false},"301":{"name":"guest301","snapshot":true},"302":{"name":"guest302","snapshot":true}}},"kernel_errors":"pause","nodes":{"pve1":{"patch":false}},"windows":["sun 05:00-06:30","sun 07:10-23:59"],"time_zone":"Europe/Berlin","timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: apt lock, ceph rebalances, guest lock, next boot, every 480 s; 0 % of the calls fail; away for 168 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -165,7 +165,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 2
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 5
     failed_nodes: 2
   deadlines:
@@ -176,8 +176,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "200":
         name: guest200
@@ -192,8 +192,9 @@ config:
         name: guest302
         snapshot: true
   kernel_errors: pause
-  excluded_nodes:
-    - pve1
+  nodes:
+    pve1:
+      patch: false
   windows:
     - sun 05:00-06:30
     - sun 07:10-23:59

@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (nothing pending), pve3 (8 packages); proxroll on pve2
 # guests: vm 100 on pve1, ct 101 on pve1 stopped, vm 200 on pve2, vm 201 on pve2 stopped, vm 202 on pve2
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_to_one":3,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"101":{"name":"guest101","snapshot":false},"200":{"name":"guest200","snapshot":true},"201":{"name":"guest201","snapshot":false},"202":{"name":"guest202","snapshot":true}}},"moved_packages":"go-on","repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"}}},"attempts":{"refresh":2,"fetch":1,"guest":3,"upgrade":4,"reboot":1,"other":1}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":3,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"101":{"name":"guest101","snapshot":false},"200":{"name":"guest200","snapshot":true},"201":{"name":"guest201","snapshot":false},"202":{"name":"guest202","snapshot":true}}},"on_repository_change":"continue","repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"}}},"attempts":{"refresh":2,"fetch":1,"guest":3,"upgrade":4,"reboot":1,"other":1}}
 # swarm: guest appears, new kernel hangs, every 45 s; 2 % of the calls fail; away for 3 h after a snapshot
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -228,7 +228,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 4
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 5
     failed_nodes: 2
   deadlines:
@@ -239,8 +239,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "101":
         name: guest101
@@ -254,7 +254,7 @@ config:
       "202":
         name: guest202
         snapshot: true
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: never
   machines:
     backup:

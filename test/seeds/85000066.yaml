@@ -2,7 +2,7 @@
 # nodes: pve1 (13 packages, a kernel), pve2 (13 packages, a kernel), pve3 (12 packages, a kernel); proxroll on pve2
 # guests: ct 100 on pve1, vm 200 on pve2, ct 201 on pve2 HA, vm 300 on pve3 HA, vm 301 on pve3 HA
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":180,"moves_per_target":1,"memory_reserve_percent":0,"failed_nodes":1,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","200":"shutdown"},"patch":{}},"new_kernel":"try","kernel_errors":"pause","upgrade":"security","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":100,"name":"guest100"}}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":180,"moves_per_target":1,"memory_reserve_percent":0,"failed_nodes":1,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","200":"shutdown","all":"migrate"},"patch":{}},"new_kernel":"try","kernel_errors":"pause","upgrade":"security","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":100,"name":"guest100"}}}
 # started by an operator with the plan that was shown
 # swarm: boots without a link, boots without guests, boots without storage, clock, guest lock, hang, login, new kernel hangs, old kernel, every 120 s; 0 % of the calls fail; away for 1 h after a snapshot; snapshots fail; after a step: client work, repository moves, guest repository moves; after a warning: alert; after a pause: repository moves, guest repository moves; after a handover: pause, power cycle
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -330,10 +330,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "200": shutdown
+      all: migrate
     patch: {}
   new_kernel: try
   kernel_errors: pause

@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (nothing pending), pve3 (nothing pending), pve4 (nothing pending), pve5 (10 packages, a kernel), pve6 (8 packages); proxroll on pve5
 # guests: ct 200 on pve2, ct 300 on pve3, vm 301 on pve3, ct 302 on pve3, vm 500 on pve5 HA, vm 501 on pve5, ct 502 on pve5, vm 600 on pve6 deaf, vm 601 on pve6, vm 602 on pve6
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1,"moves_per_target":1,"memory_reserve_percent":5,"failed_nodes":2,"guests_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"200":"shutdown","300":"shutdown","302":"shutdown","502":"shutdown"},"patch":{},"patch_all":true,"never_patch_tags":["frozen"]},"new_kernel":"try","reboot_by":"auto","upgrade":"security","machines":{"backup":{"kind":"pbs","vmid":500,"name":"guest500","snapshot":true}},"attempts":{"refresh":1,"fetch":1,"guest":1,"upgrade":1,"reboot":4,"other":1},"vm_memory":"used","backups":{"newest":"3d"},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1,"moves_per_target":1,"memory_reserve_percent":5,"failed_nodes":2,"guests_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","300":"shutdown","302":"shutdown","502":"shutdown","all":"migrate"},"patch":{"all":true,"tag:frozen":"never"}},"new_kernel":"try","reboot_by":"auto","upgrade":"security","machines":{"backup":{"kind":"pbs","vmid":500,"name":"guest500","snapshot":true}},"attempts":{"refresh":1,"fetch":1,"guest":1,"upgrade":1,"reboot":4,"other":1},"vm_memory":"used","backups":{"newest":"3d"},"timer":"approved-plans"}
 # started by an operator with the plan that was shown
 # swarm: backup, hang, kill, link, power cycle, service, every 45 s; 0 % of the calls fail; after a step: long backup, client work, alert, version rejected; after a warning: alert; after a pause: timer, repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -313,16 +313,15 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "200": shutdown
       "300": shutdown
       "302": shutdown
       "502": shutdown
-    patch: {}
-    patch_all: true
-    never_patch_tags:
-      - frozen
+      all: migrate
+    patch:
+      all: true
+      tag:frozen: never
   new_kernel: try
   reboot_by: auto
   upgrade: security

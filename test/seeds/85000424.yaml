@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, OSDs 0 1), pve2 (5 packages, OSDs 2 3), pve3 (5 packages, OSDs 4 5); proxroll on pve3; Ceph: {"managers":["pve2","pve3"],"rebalancingMs":600000,"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: vm 100 on pve1, ct 101 on pve1, vm 200 on pve2 deaf, vm 300 on pve3
 # quorum: {}
-# config: {"drain":"always","reboot":"never","return_guests":true,"limits":{"moves_at_once":1,"replica_age_minutes":60},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"200":"shutdown"}},"new_kernel":"try-or-block","attempts":{"refresh":3,"fetch":3,"guest":3,"upgrade":1,"reboot":1,"other":3},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"new_kernel_series_days":0}
+# config: {"drain":"always","reboot":"never","return_guests":true,"limits":{"moves_at_once":1,"replica_age_minutes":60},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","all":"shutdown"}},"new_kernel":"try-or-block","attempts":{"refresh":3,"fetch":3,"guest":3,"upgrade":1,"reboot":1,"other":3},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"new_kernel_series_days":0}
 # started by the timer, without an approval
 # swarm: clock, guest moved, power cycle, slow boot, every 480 s; 0.2 % of the calls fail; away for 8 h after a snapshot; snapshots fail; after a step: pause, power cycle, client work, alertmanager down, guest repository moves, patched node gets worse; after a warning: pause; after a pause: guest repository moves; after a handover: pause, power cycle
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -178,9 +178,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "200": shutdown
+      all: shutdown
   new_kernel: try-or-block
   attempts:
     refresh: 3

@@ -2,7 +2,7 @@
 # nodes: pve1 (2 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1 stopped local, vm 101 on pve1 local, vm 102 on pve1 stopped local
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown","102":"shutdown"},"patch":{},"patch_all":true,"never_patch_tags":["frozen"]},"allow_removals":["libold*"],"repair_dpkg":"never","clean_up":"autoremove","windows":["sun 04:00-04:33","sun 05:15-06:16","daily 07:00-02:00"],"time_zone":"UTC","backups":{"newest":"3d"},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","all":"shutdown"},"patch":{"all":true,"tag:frozen":"never"}},"allow_removals":["libold*"],"repair_dpkg":"never","clean_up":"autoremove","windows":["sun 04:00-04:33","sun 05:15-06:16","daily 07:00-02:00"],"time_zone":"UTC","backups":{"newest":"3d"},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
 # swarm: apt lock, backup, clock, guest lock, hold, every 1800 s; 0 % of the calls fail; snapshots fail; after a step: ceph rebalances, client work, guest repository moves, manual shutdown; after a pause: guest repository moves; after a handover: cancel
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -153,15 +153,14 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "102": shutdown
-    patch: {}
-    patch_all: true
-    never_patch_tags:
-      - frozen
+      all: shutdown
+    patch:
+      all: true
+      tag:frozen: never
   allow_removals:
     - libold*
   repair_dpkg: never

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages), pve2 (7 packages, a kernel), pve3 (nothing pending), pve4 (5 packages, a kernel), pve5 (8 packages), pve6 (7 packages, a kernel); proxroll on pve2
 # guests: ct 100 on pve1, vm 200 on pve2 stopped, ct 400 on pve4 HA, vm 401 on pve4 local, ct 402 on pve4 local HA, vm 500 on pve5 local, vm 501 on pve5 HA deaf, ct 600 on pve6, vm 601 on pve6 HA, ct 880 on pve2
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":2,"moves_per_target":2,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate-or-shutdown","by_tag":{"odd":"migrate-or-shutdown"},"by_vmid":{"401":"migrate-or-shutdown","500":"migrate-or-shutdown","880":"shutdown"},"patch":{"501":{"reboot":"always","name":"guest501","update":"update"},"600":{"name":"guest600","update":"update"},"880":{"name":"media880","snapshot":"if-possible","backup":"nightly"}}},"on_repository_change":"continue","repair_dpkg":"always","machines":{"backup":{"reboot":"always","kind":"pbs","vmid":402,"name":"guest402"}},"attempts":{"refresh":1,"fetch":4,"guest":1,"upgrade":3,"reboot":3,"other":2},"windows":["sun 05:00-05:47","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":2,"moves_per_target":2,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"401":"migrate-or-shutdown","500":"migrate-or-shutdown","880":"shutdown","all":"migrate-or-shutdown","tag:odd":"migrate-or-shutdown"},"patch":{"501":{"reboot":"always","name":"guest501","update":"update"},"600":{"name":"guest600","update":"update"},"880":{"name":"media880","snapshot":"if-possible","backup":"nightly"}}},"on_repository_change":"continue","repair_dpkg":"always","machines":{"backup":{"reboot":"always","kind":"pbs","vmid":402,"name":"guest402"}},"attempts":{"refresh":1,"fetch":4,"guest":1,"upgrade":3,"reboot":3,"other":2},"windows":["sun 05:00-05:47","sun 06:15-06:50","daily 08:00-03:00"],"time_zone":"Europe/Berlin","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"timer":"approved-plans"}
 # swarm: boots without a link, guest lock, storage, every 120 s; 0 % of the calls fail; after a step: ceph rebalances, long backup, client work, alert, patched node gets worse; after a pause: repository moves; after a handover: pause, kill, power cycle
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -417,13 +417,12 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate-or-shutdown
-    by_tag:
-      odd: migrate-or-shutdown
-    by_vmid:
+    policy:
       "401": migrate-or-shutdown
       "500": migrate-or-shutdown
       "880": shutdown
+      all: migrate-or-shutdown
+      tag:odd: migrate-or-shutdown
     patch:
       "501":
         snapshot: false

@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages, a kernel), pve2 (nothing pending), pve3 (nothing pending), pve4 (nothing pending), pve5 (9 packages), pve6 (nothing pending); proxroll on pve3
 # guests: ct 300 on pve3 HA, vm 301 on pve3 stopped HA, vm 302 on pve3 HA, ct 400 on pve4 HA, vm 401 on pve4 deaf, ct 402 on pve4, ct 500 on pve5 HA, vm 501 on pve5, ct 880 on pve1 local, ct 881 on pve3 local
 # quorum: {}
-# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"880":"shutdown","881":"shutdown"},"patch":{"880":{"name":"media880","snapshot":false,"backup":"dumps"},"881":{"name":"media881","snapshot":"if-possible","backup":"dumps"}}},"deactivate_rebalance":true,"repair_dpkg":"never","attempts":{"refresh":2,"fetch":2,"guest":2,"upgrade":3,"reboot":2,"other":1},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"880":"shutdown","881":"shutdown","all":"migrate"},"patch":{"880":{"name":"media880","snapshot":false,"backup":"dumps"},"881":{"name":"media881","snapshot":"if-possible","backup":"dumps"}}},"deactivate_rebalance":true,"repair_dpkg":"never","attempts":{"refresh":2,"fetch":2,"guest":2,"upgrade":3,"reboot":2,"other":1},"timer":"approved-plans"}
 # swarm: disk full, flapping, guest deleted, guest lock, kernel error, lists locked, old kernel, person, power off, repository moves, every 1800 s; 0 % of the calls fail; snapshots fail; after a step: pause, alert, repository moves, version rejected; after a warning: pause; after a pause: guest repository moves; after a handover: cancel, pause
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -271,10 +271,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "880": shutdown
       "881": shutdown
+      all: migrate
     patch:
       "880":
         name: media880

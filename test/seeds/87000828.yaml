@@ -2,7 +2,7 @@
 # nodes: pve1 (17 packages, a kernel, OSDs 0 1), pve2 (18 packages, a kernel, OSDs 2 3), pve3 (15 packages, a kernel, OSDs 4 5), pve4 (14 packages, a kernel, OSDs 6 7), pve5 (16 packages, a kernel, OSDs 8 9); proxroll on pve1; Ceph: {"monitors":["pve3","pve4","pve5"],"managers":["pve4","pve5"],"mds":["pve3","pve1"],"rebalancingMs":300000,"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: vm 100 on pve1, vm 101 on pve1 local, ct 200 on pve2, vm 201 on pve2 deaf, vm 202 on pve2, ct 300 on pve3, vm 301 on pve3, vm 400 on pve4 deaf, ct 401 on pve4, vm 402 on pve4, ct 500 on pve5
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"101":"leave","301":"block","500":"shutdown","all":"migrate-or-shutdown","tag:odd":"shutdown","guest100":"shutdown","guest400":"shutdown"},"patch":{"100":{"name":"guest100"},"200":{"name":"guest200","snapshot":true},"300":{"name":"guest300","snapshot":true},"401":{"name":"guest401","snapshot":true},"guest201":{},"guest202":{},"guest400":{"snapshot":true}}},"allow_removals":["libold*"],"windows":["sun 05:00-05:32","sun 06:15-06:52","daily 08:00-03:00"],"time_zone":"Europe/Berlin","never_migrate_to":["pve3"],"vm_memory":"used","harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"nodes":{"pve3":{"reboot":"never"}},"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","timeout_minutes":20,"retry_minutes":5,"only":["all"]},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines","timeout_minutes":20,"retry_minutes":5}}}
+# config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"101":"leave","301":"block","500":"shutdown","all":"migrate-or-shutdown","tag:odd":"shutdown","guest100":"shutdown","guest400":"shutdown"},"patch":{"100":{"name":"guest100"},"200":{"name":"guest200","snapshot":true},"300":{"name":"guest300","snapshot":true},"401":{"name":"guest401","snapshot":true},"guest201":{},"guest202":{},"guest400":{"snapshot":true}}},"allow_removals":["libold*"],"windows":["sun 05:00-05:32","sun 06:15-06:52","daily 08:00-03:00"],"time_zone":"Europe/Berlin","nodes":{"pve3":{"receive_guests":false,"reboot":"never"}},"vm_memory":"used","harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","timeout_minutes":20,"retry_minutes":5,"only":["all"]},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines","timeout_minutes":20,"retry_minutes":5}}}
 # swarm: guest moved, login, every 480 s; 0 % of the calls fail; after a step: ceph rebalances, client work, guest repository moves; after a warning: alert, client work; after a pause: repository moves; after a handover: cancel, pause
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -618,14 +618,13 @@ config:
     - sun 06:15-06:52
     - daily 08:00-03:00
   time_zone: Europe/Berlin
-  never_migrate_to:
-    - pve3
+  nodes:
+    pve3:
+      receive_guests: false
+      reboot: never
   vm_memory: used
   harmless_ceph_checks:
     - POOL_NO_REDUNDANCY
-  nodes:
-    pve3:
-      reboot: never
   hooks:
     guests:
       for: guests

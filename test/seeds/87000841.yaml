@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages), pve2 (4 packages, a kernel), pve3 (2 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1, ct 101 on pve1, vm 102 on pve1, vm 200 on pve2
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","type:ct":"shutdown"},"patch":{"102":{"name":"guest102","hold_paths":["/srv/do-not-patch"]},"pool:prod":{"snapshot":false},"tag:blue":{"snapshot":"keep"}}},"reboot_by":"quick","kernel_errors":"warn","allow_removals":["libold*"],"on_repository_change":"continue","repair_dpkg":"never","attempts":{"refresh":3,"fetch":4,"guest":2,"upgrade":1,"reboot":2,"other":2},"windows":["sun 04:00-04:54","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","backups":{"newest":"3d"},"reboot_by_node":{"pve2":"normal"},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}},"new_kernel_series_days":60,"lead_node":"pve1","lead_days":14,"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","type:ct":"shutdown"},"patch":{"102":{"name":"guest102","hold_paths":["/srv/do-not-patch"]},"pool:prod":{"snapshot":false},"tag:blue":{"snapshot":"keep"}}},"reboot_by":"quick","kernel_errors":"warn","allow_removals":["libold*"],"on_repository_change":"continue","repair_dpkg":"never","attempts":{"refresh":3,"fetch":4,"guest":2,"upgrade":1,"reboot":2,"other":2},"windows":["sun 04:00-04:54","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","backups":{"newest":"3d"},"nodes":{"pve2":{"reboot_by":"normal"}},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}},"new_kernel_series_days":60,"lead_node":"pve1","lead_days":14,"timer":"approved-plans"}
 # targets: node:pve3, node:pve2, 102, machine:network
 # swarm: boots without a link, ceph rebalances, guest moved, lists locked, login, storage, every 45 s; 0.2 % of the calls fail; after a step: ceph rebalances, long backup, client work, alertmanager down, repository moves, guest repository moves; after a warning: pause; after a pause: repository moves, guest repository moves, version rejected; after a handover: cancel, kill
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -223,8 +223,9 @@ config:
   time_zone: UTC
   backups:
     newest: 3d
-  reboot_by_node:
-    pve2: normal
+  nodes:
+    pve2:
+      reboot_by: normal
   machines:
     network:
       kind: unifi

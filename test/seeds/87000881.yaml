@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (3 packages, a kernel), pve3 (4 packages, a kernel), pve4 (3 packages), pve5 (nothing pending); proxroll on pve5
 # guests: vm 100 on pve1 HA, vm 101 on pve1 stopped, vm 102 on pve1, vm 500 on pve5 stopped local, vm 501 on pve5, ct 502 on pve5 HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3,"moves_per_target":3,"memory_reserve_percent":20,"failed_nodes":1,"guests_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"500":"leave","501":"shutdown","all":"migrate","tag:blue":"shutdown","tag:odd":"block","guest100":"shutdown","guest102":"shutdown","guest502":"shutdown"},"patch":{"100":{"name":"guest100","hold_paths":["/srv/do-not-patch"]},"101":{"name":"guest101","hold_paths":["/srv/do-not-patch"]},"500":{"name":"guest500","hold_paths":["/srv/do-not-patch"]},"502":{"name":"guest502","snapshot":"keep","hold_paths":["/srv/do-not-patch"]},"type:ct":{"snapshot":false},"tag:blue":"never"}},"new_kernel":"try-or-block","reboot_by":"soft","deactivate_proxlb":true,"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"on_repository_change":"continue","repair_dpkg":"never","attempts":{"refresh":2,"fetch":3,"guest":1,"upgrade":2,"reboot":3,"other":4},"reboot_by_node":{"pve1":"soft"},"new_kernel_series_days":60,"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3,"moves_per_target":3,"memory_reserve_percent":20,"failed_nodes":1,"guests_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"500":"leave","501":"shutdown","all":"migrate","tag:blue":"shutdown","tag:odd":"block","guest100":"shutdown","guest102":"shutdown","guest502":"shutdown"},"patch":{"100":{"name":"guest100","hold_paths":["/srv/do-not-patch"]},"101":{"name":"guest101","hold_paths":["/srv/do-not-patch"]},"500":{"name":"guest500","hold_paths":["/srv/do-not-patch"]},"502":{"name":"guest502","snapshot":"keep","hold_paths":["/srv/do-not-patch"]},"type:ct":{"snapshot":false},"tag:blue":"never"}},"new_kernel":"try-or-block","reboot_by":"soft","deactivate_proxlb":true,"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"on_repository_change":"continue","repair_dpkg":"never","attempts":{"refresh":2,"fetch":3,"guest":1,"upgrade":2,"reboot":3,"other":4},"nodes":{"pve1":{"reboot_by":"soft"}},"new_kernel_series_days":60,"timer":"approved-plans"}
 # started by the timer, with an approval
 # targets: 502, node:pve4
 # swarm: archives locked, clock, disk full, guest appears, new kernel hangs, every 45 s; 0 % of the calls fail; after a step: pause, long backup, client work, alert, alertmanager down, second run, repository moves, version rejected; after a warning: cancel, alert; after a pause: repository moves, guest repository moves, version rejected; after a handover: kill
@@ -344,8 +344,9 @@ config:
     upgrade: 2
     reboot: 3
     other: 4
-  reboot_by_node:
-    pve1: soft
+  nodes:
+    pve1:
+      reboot_by: soft
   new_kernel_series_days: 60
   timer: approved-plans
 do:

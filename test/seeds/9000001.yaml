@@ -2,7 +2,7 @@
 # nodes: pve1 (6 packages); proxroll on pve1
 # guests: vm 100 on pve1 local, ct 101 on pve1 deaf
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown"},"patch":{},"patch_tags":["patch"],"never_patch_tags":["frozen"]},"new_kernel":"try-or-block","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1"},"ssh":{"user":"admin"}}},"timer":"approved-plans"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"policy":{"100":"shutdown","101":"shutdown","all":"shutdown"},"patch":{"tag:patch":true,"tag:frozen":"never"}},"new_kernel":"try-or-block","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1"},"ssh":{"user":"admin"}}},"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: guest appears, guest moved, hang, power off, qdevice, storage, every 120 s; 0 % of the calls fail; snapshots fail; after a step: alert, alertmanager down, guest started, lists refreshed, guest repository moves; after a warning: client work; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -114,15 +114,13 @@ config:
     rejoin: 10
     run: 60
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
-    patch: {}
-    patch_tags:
-      - patch
-    never_patch_tags:
-      - frozen
+      all: shutdown
+    patch:
+      tag:patch: true
+      tag:frozen: never
   new_kernel: try-or-block
   machines:
     network:

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages), pve2 (6 packages), pve3 (7 packages), pve4 (5 packages), pve5 (5 packages); proxroll on pve3
 # guests: ct 100 on pve1, vm 101 on pve1 stopped, vm 102 on pve1, vm 200 on pve2, vm 201 on pve2, ct 300 on pve3, vm 400 on pve4 deaf
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"102":"shutdown","300":"shutdown"},"patch":{"200":{"name":"guest200","snapshot":true,"update":"update"}}},"new_kernel":"try-or-block","kernel_errors":"warn","repair_dpkg":"always","attempts":{"refresh":3,"fetch":4,"guest":1,"upgrade":4,"reboot":1,"other":4},"windows":["sun 04:00-04:33","sun 05:15-05:50","daily 07:00-02:00"],"time_zone":"UTC","vm_memory":"used","machines":{"files":{"kind":"omv","vmid":300,"name":"guest300"}},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"102":"shutdown","300":"shutdown","all":"migrate"},"patch":{"200":{"name":"guest200","snapshot":true,"update":"update"}}},"new_kernel":"try-or-block","kernel_errors":"warn","repair_dpkg":"always","attempts":{"refresh":3,"fetch":4,"guest":1,"upgrade":4,"reboot":1,"other":4},"windows":["sun 04:00-04:33","sun 05:15-05:50","daily 07:00-02:00"],"time_zone":"UTC","vm_memory":"used","machines":{"files":{"kind":"omv","vmid":300,"name":"guest300"}},"timer":"approved-plans"}
 # only pve4, pve3
 # swarm: guest appears, guest moved, service, torn, every 120 s; 0 % of the calls fail; away for 3 h after a snapshot; snapshots fail; after a step: client work, alert, guest repository moves; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -255,10 +255,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "102": shutdown
       "300": shutdown
+      all: migrate
     patch:
       "200":
         name: guest200

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel), pve2 (8 packages, a kernel), pve3 (nothing pending); proxroll on pve3
 # guests: ct 100 on pve1, vm 101 on pve1, ct 102 on pve1, vm 300 on pve3 deaf, vm 301 on pve3, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","102":"shutdown","300":"shutdown"},"patch":{}},"reboot_by":"soft","moved_packages":"go-on","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":302,"name":"guest302"},"files":{"kind":"omv","vmid":101,"name":"guest101"}},"windows":["sun 04:00-04:50","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","reboot_by_node":{"pve3":"quick"}}
+# config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","102":"shutdown","300":"shutdown","all":"migrate"},"patch":{}},"reboot_by":"soft","on_repository_change":"continue","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":302,"name":"guest302"},"files":{"kind":"omv","vmid":101,"name":"guest101"}},"windows":["sun 04:00-04:50","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","nodes":{"pve3":{"reboot_by":"quick"}}}
 # started by the timer, without an approval
 # swarm: login, power off, storage, every 1800 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: long backup, client work, alert; after a warning: cancel; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and the cancelled run must end as cancelled
@@ -224,14 +224,14 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "102": shutdown
       "300": shutdown
+      all: migrate
     patch: {}
   reboot_by: soft
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: always
   machines:
     nas:
@@ -256,8 +256,9 @@ config:
     - sun 05:15-05:49
     - daily 07:00-02:00
   time_zone: UTC
-  reboot_by_node:
-    pve3: quick
+  nodes:
+    pve3:
+      reboot_by: quick
 chance:
   kinds:
     - login

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel), pve2 (nothing pending), pve3 (7 packages, a kernel), pve4 (8 packages, a kernel), pve5 (8 packages, a kernel), pve6 (nothing pending); proxroll on pve4
 # guests: vm 100 on pve1 HA, vm 101 on pve1 stopped, ct 102 on pve1, vm 200 on pve2 HA, ct 300 on pve3, vm 301 on pve3, vm 400 on pve4, vm 500 on pve5, ct 600 on pve6, ct 601 on pve6, vm 602 on pve6
 # quorum: {}
-# config: {"drain":"auto","reboot":"never","return_guests":true,"limits":{"moves_at_once":2,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"300":"shutdown","400":"shutdown","600":"shutdown","601":"shutdown","602":"shutdown"}},"kernel_errors":"warn","moved_packages":"go-on","repair_dpkg":"always","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"attempts":{"refresh":1,"fetch":1,"guest":2,"upgrade":2,"reboot":2,"other":2},"windows":["sun 05:00-05:32","sun 06:15-07:12","daily 08:00-03:00"],"time_zone":"Europe/Berlin"}
+# config: {"drain":"auto","reboot":"never","return_guests":true,"limits":{"moves_at_once":2,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"300":"shutdown","400":"shutdown","600":"shutdown","601":"shutdown","602":"shutdown","all":"migrate"}},"kernel_errors":"warn","on_repository_change":"continue","repair_dpkg":"always","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"attempts":{"refresh":1,"fetch":1,"guest":2,"upgrade":2,"reboot":2,"other":2},"windows":["sun 05:00-05:32","sun 06:15-07:12","daily 08:00-03:00"],"time_zone":"Europe/Berlin"}
 # started by the timer, without an approval
 # swarm: apt lock, archives locked, backup, boots without guests, flapping, link, every 45 s; 0 % of the calls fail; away for 3 h after a snapshot; after a step: long backup, client work, guest started, guest repository moves; after a warning: client work; after a pause: timer, repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -315,15 +315,15 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "300": shutdown
       "400": shutdown
       "600": shutdown
       "601": shutdown
       "602": shutdown
+      all: migrate
   kernel_errors: warn
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: always
   clean_up: autoremove
   machines:

@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, OSDs 0 1), pve2 (5 packages, OSDs 2 3), pve3 (5 packages, OSDs 4 5), pve4 (5 packages, OSDs 6 7); proxroll on pve4; Ceph: {"monitors":["pve2","pve3","pve4"]}
 # guests: vm 100 on pve1, vm 101 on pve1 stopped, ct 102 on pve1, ct 200 on pve2, vm 201 on pve2, vm 400 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"replica_age_minutes":60,"moves_to_one":4,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"shutdown"},"by_vmid":{"200":"shutdown","400":"shutdown"},"patch":{}},"repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":200,"name":"guest200"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}},"files":{"kind":"omv","vmid":400,"name":"guest400"}},"attempts":{"refresh":4,"fetch":3,"guest":3,"upgrade":1,"reboot":3,"other":2},"never_migrate_to":["pve4"],"timer":"approved-plans","hooks":{"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines","timeout_minutes":20,"retry_minutes":5},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","timeout_minutes":20,"retry_minutes":5},"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"}}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"replica_age_minutes":60,"moves_per_target":4,"memory_reserve_percent":0,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","400":"shutdown","all":"migrate","tag:odd":"shutdown"},"patch":{}},"repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":200,"name":"guest200"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}},"files":{"kind":"omv","vmid":400,"name":"guest400"}},"attempts":{"refresh":4,"fetch":3,"guest":3,"upgrade":1,"reboot":3,"other":2},"nodes":{"pve4":{"receive_guests":false}},"timer":"approved-plans","hooks":{"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines","timeout_minutes":20,"retry_minutes":5},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","timeout_minutes":20,"retry_minutes":5},"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"}}}
 # swarm: backup, no fast restart, every 120 s; 0 % of the calls fail; away for 8 h after a snapshot; snapshots fail; after a step: long backup, alert; after a warning: alert, client work; after a pause: timer, repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -309,7 +309,7 @@ config:
   limits:
     moves_at_once: 2
     replica_age_minutes: 60
-    moves_to_one: 4
+    moves_per_target: 4
     memory_reserve_percent: 0
     failed_nodes: 2
   deadlines:
@@ -320,12 +320,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "200": shutdown
       "400": shutdown
+      all: migrate
+      tag:odd: shutdown
     patch: {}
   repair_dpkg: always
   machines:
@@ -361,8 +360,9 @@ config:
     upgrade: 1
     reboot: 3
     other: 2
-  never_migrate_to:
-    - pve4
+  nodes:
+    pve4:
+      receive_guests: false
   timer: approved-plans
   hooks:
     machines:

@@ -2,7 +2,7 @@
 # nodes: pve1 (13 packages, a kernel, OSDs 0 1), pve2 (12 packages, a kernel, OSDs 2 3), pve3 (14 packages, a kernel, OSDs 4 5), pve4 (13 packages, a kernel, OSDs 6 7), pve5 (14 packages, OSDs 8 9); proxroll on pve5; Ceph: {"monitors":["pve3","pve4","pve5"],"outdated":["pve4","osd.5"]}
 # guests: vm 100 on pve1, vm 101 on pve1, ct 200 on pve2 deaf, ct 201 on pve2, vm 202 on pve2 deaf, ct 300 on pve3 deaf, vm 400 on pve4 deaf, vm 401 on pve4, vm 402 on pve4, ct 500 on pve5 stopped local, vm 501 on pve5, vm 502 on pve5
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"shutdown"},"by_vmid":{"100":"shutdown","101":"shutdown","200":"shutdown","201":"shutdown","202":"shutdown","300":"shutdown","400":"shutdown","401":"shutdown","402":"shutdown","500":"shutdown","501":"shutdown","502":"shutdown"},"patch":{}},"new_kernel":"try","reboot_by":"auto","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"files":{"kind":"omv","vmid":202,"name":"guest202","snapshot":"keep"}},"attempts":{"refresh":3,"fetch":1,"guest":1,"upgrade":3,"reboot":2,"other":2},"windows":["sun 04:00-04:35","sun 05:15-05:47","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","200":"shutdown","201":"shutdown","202":"shutdown","300":"shutdown","400":"shutdown","401":"shutdown","402":"shutdown","500":"shutdown","501":"shutdown","502":"shutdown","all":"migrate","tag:odd":"shutdown"},"patch":{}},"new_kernel":"try","reboot_by":"auto","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"files":{"kind":"omv","vmid":202,"name":"guest202","snapshot":"keep"}},"attempts":{"refresh":3,"fetch":1,"guest":1,"upgrade":3,"reboot":2,"other":2},"windows":["sun 04:00-04:35","sun 05:15-05:47","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: backup, power off, qdevice, storage, every 1800 s; 0 % of the calls fail; away for 3 h after a snapshot; after a step: power cycle, client work, alert, guest started, guest repository moves; after a pause: guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -475,10 +475,7 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "200": shutdown
@@ -491,6 +488,8 @@ config:
       "500": shutdown
       "501": shutdown
       "502": shutdown
+      all: migrate
+      tag:odd: shutdown
     patch: {}
   new_kernel: try
   reboot_by: auto

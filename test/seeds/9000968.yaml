@@ -2,7 +2,7 @@
 # nodes: pve1 (6 packages), pve2 (8 packages), pve3 (nothing pending), pve4 (8 packages); proxroll on pve4
 # guests: vm 100 on pve1 HA, vm 101 on pve1 HA, vm 300 on pve3, vm 301 on pve3 local, vm 400 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"101":"shutdown","301":"shutdown","400":"shutdown"},"patch":{}},"machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"},"ssh":{"user":"admin"}}},"attempts":{"refresh":3,"fetch":1,"guest":3,"upgrade":3,"reboot":1,"other":1},"windows":["sun 04:00-04:55","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"101":"shutdown","301":"shutdown","400":"shutdown","all":"migrate"},"patch":{}},"machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"},"ssh":{"user":"admin"}}},"attempts":{"refresh":3,"fetch":1,"guest":3,"upgrade":3,"reboot":1,"other":1},"windows":["sun 04:00-04:55","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC"}
 # started by an operator with the plan that was shown
 # swarm: clock, guest appears, guest lock, hang, hold, kernel error, link, next boot, torn, every 120 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: long backup, client work, alert, alertmanager down; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -235,11 +235,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "101": shutdown
       "301": shutdown
       "400": shutdown
+      all: migrate
     patch: {}
   machines:
     backup:

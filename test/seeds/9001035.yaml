@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel), pve2 (8 packages, a kernel), pve3 (9 packages, a kernel), pve4 (7 packages); proxroll on pve3
 # guests: vm 100 on pve1, ct 101 on pve1, vm 102 on pve1 HA, vm 200 on pve2 stopped, ct 201 on pve2 HA, vm 300 on pve3, ct 301 on pve3 HA, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"201":{"name":"guest201","update":"update"},"301":{"name":"guest301","update":"update"}}},"new_kernel":"try","excluded_nodes":["pve1"],"moved_packages":"go-on","clean_up":"none","machines":{"backup":{"kind":"pbs","vmid":102,"name":"guest102","snapshot":true},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}}},"windows":["sun 04:00-04:55","sun 05:15-05:54","daily 07:00-02:00"],"time_zone":"UTC","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"201":{"name":"guest201","update":"update"},"301":{"name":"guest301","update":"update"}}},"new_kernel":"try","nodes":{"pve1":{"patch":false}},"on_repository_change":"continue","clean_up":"none","machines":{"backup":{"kind":"pbs","vmid":102,"name":"guest102","snapshot":true},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"},"ssh":{"user":"admin"}}},"windows":["sun 04:00-04:55","sun 05:15-05:54","daily 07:00-02:00"],"time_zone":"UTC","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
 # started by the timer, without an approval
 # swarm: disk full, flapping, guest moved, kill, power off, every 120 s; 0 % of the calls fail; after a step: pause, power cycle, ceph rebalances, client work, alert; after a pause: timer, repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -351,8 +351,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "201":
         snapshot: false
@@ -363,9 +363,10 @@ config:
         name: guest301
         update: update
   new_kernel: try
-  excluded_nodes:
-    - pve1
-  moved_packages: go-on
+  nodes:
+    pve1:
+      patch: false
+  on_repository_change: continue
   clean_up: none
   machines:
     backup:

@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, OSDs 0 1), pve2 (5 packages, OSDs 2 3), pve3 (5 packages, OSDs 4 5), pve4 (5 packages, OSDs 6 7); proxroll on pve4; Ceph: {"monitors":["pve2","pve3","pve4"],"outOsds":[4]}
 # guests: vm 100 on pve1, vm 101 on pve1, vm 200 on pve2, vm 400 on pve4, ct 401 on pve4 HA, ct 402 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","101":"shutdown","200":"shutdown","400":"shutdown","401":"shutdown","402":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false},"402":{"name":"guest402","snapshot":true}}},"moved_packages":"go-on","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":401,"name":"guest401","snapshot":true}}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","200":"shutdown","400":"shutdown","401":"shutdown","402":"shutdown","all":"migrate"},"patch":{"100":{"name":"guest100","snapshot":false},"402":{"name":"guest402","snapshot":true}}},"on_repository_change":"continue","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":401,"name":"guest401","snapshot":true}}}
 # started by the timer, without an approval
 # swarm: guest deleted, guest moved, link, old kernel, person, service, slow boot, every 1800 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: client work, alert, guest repository moves, manual maintenance; after a warning: pause; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -260,14 +260,14 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "200": shutdown
       "400": shutdown
       "401": shutdown
       "402": shutdown
+      all: migrate
     patch:
       "100":
         name: guest100
@@ -275,7 +275,7 @@ config:
       "402":
         name: guest402
         snapshot: true
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: always
   machines:
     nas:

@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages), pve2 (2 packages, a kernel), pve3 (4 packages), pve4 (2 packages), pve5 (3 packages, a kernel); proxroll on pve5
 # guests: vm 100 on pve1, ct 101 on pve1, vm 300 on pve3 local, vm 301 on pve3 HA, vm 302 on pve3, vm 400 on pve4
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_to_one":3,"memory_reserve_percent":0,"failed_nodes":2,"guests_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","101":"shutdown","300":"shutdown","302":"shutdown"},"patch":{},"patch_tags":["patch"],"never_patch_tags":["frozen"]},"new_kernel":"boot","reboot_by":"soft","excluded_nodes":["pve3"],"never_migrate_to":["pve4"],"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"machines":{"files":{"kind":"omv","vmid":101,"name":"guest101","snapshot":true}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":3,"memory_reserve_percent":0,"failed_nodes":2,"guests_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","300":"shutdown","302":"shutdown","all":"migrate"},"patch":{"tag:patch":true,"tag:frozen":"never"}},"new_kernel":"boot","reboot_by":"soft","nodes":{"pve3":{"patch":false},"pve4":{"receive_guests":false}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"machines":{"files":{"kind":"omv","vmid":101,"name":"guest101","snapshot":true}}}
 # swarm: hang, slow boot, storage, every 480 s; 2 % of the calls fail; after a step: long backup, client work, lists refreshed, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -261,7 +261,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 3
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 0
     failed_nodes: 2
     guests_at_once: 3
@@ -273,23 +273,22 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "300": shutdown
       "302": shutdown
-    patch: {}
-    patch_tags:
-      - patch
-    never_patch_tags:
-      - frozen
+      all: migrate
+    patch:
+      tag:patch: true
+      tag:frozen: never
   new_kernel: boot
   reboot_by: soft
-  excluded_nodes:
-    - pve3
-  never_migrate_to:
-    - pve4
+  nodes:
+    pve3:
+      patch: false
+    pve4:
+      receive_guests: false
   hold_paths:
     - /etc/proxroll/hold
     - /run/leave-me-alone

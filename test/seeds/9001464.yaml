@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages); proxroll on pve1
 # guests: vm 100 on pve1 local, vm 101 on pve1 stopped local, vm 102 on pve1 local
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown","102":"shutdown"},"patch":{"100":{"name":"guest100"},"101":{"name":"guest101","snapshot":false},"102":{"name":"guest102"}}},"upgrade":"security","moved_packages":"go-on","clean_up":"none","attempts":{"refresh":1,"fetch":3,"guest":2,"upgrade":4,"reboot":4,"other":1},"windows":["sun 04:00-04:33","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","all":"shutdown"},"patch":{"100":{"name":"guest100"},"101":{"name":"guest101","snapshot":false},"102":{"name":"guest102"}}},"upgrade":"security","on_repository_change":"continue","clean_up":"none","attempts":{"refresh":1,"fetch":3,"guest":2,"upgrade":4,"reboot":4,"other":1},"windows":["sun 04:00-04:33","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"],"timer":"approved-plans"}
 # swarm: boots without a link, clock, guest appears, guest moved, hold, kill, person, power cycle, repository moves, every 45 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: power cycle, client work, alert, alertmanager down, guest started, guest stopped, guest repository moves; after a warning: pause, client work
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -100,11 +100,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "102": shutdown
+      all: shutdown
     patch:
       "100":
         snapshot: false
@@ -116,7 +116,7 @@ config:
         snapshot: false
         name: guest102
   upgrade: security
-  moved_packages: go-on
+  on_repository_change: continue
   clean_up: none
   attempts:
     refresh: 1

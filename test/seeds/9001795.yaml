@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages), pve2 (7 packages), pve3 (9 packages, a kernel); proxroll on pve3
 # guests: ct 100 on pve1, ct 101 on pve1, vm 102 on pve1 stopped HA, ct 200 on pve2
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"default":"migrate","by_vmid":{},"patch":{},"patch_tags":["patch"],"never_patch_tags":["frozen"]},"after_first_node":"wait-for-new-kernel","timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":240},"guests":{"policy":{"all":"migrate"},"patch":{"tag:patch":true,"tag:frozen":"never"}},"after_first_node":"wait-for-new-kernel","timer":"approved-plans"}
 # started by an operator with the plan that was shown
 # swarm: failing postinst, guest deleted, power cycle, storage, every 1800 s; 0 % of the calls fail; snapshots fail; after a step: ceph rebalances, client work, alert, second run, repository moves, guest repository moves; after a warning: pause, alert
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -201,13 +201,11 @@ config:
     rejoin: 10
     run: 240
   guests:
-    default: migrate
-    by_vmid: {}
-    patch: {}
-    patch_tags:
-      - patch
-    never_patch_tags:
-      - frozen
+    policy:
+      all: migrate
+    patch:
+      tag:patch: true
+      tag:frozen: never
   after_first_node: wait-for-new-kernel
   timer: approved-plans
 chance:

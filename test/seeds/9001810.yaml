@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (2 packages, a kernel), pve3 (3 packages, a kernel), pve4 (3 packages); proxroll on pve4
 # guests: vm 200 on pve2, vm 201 on pve2, vm 202 on pve2, vm 300 on pve3, vm 301 on pve3 local, vm 302 on pve3 deaf, vm 400 on pve4, vm 401 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_to_one":2,"memory_reserve_percent":5,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"default":"migrate","by_vmid":{"201":"shutdown","202":"shutdown","300":"shutdown","301":"shutdown","401":"shutdown"},"patch":{}},"moved_packages":"go-on","repair_dpkg":"never","never_migrate_to":["pve2"],"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}},"files":{"kind":"omv","vmid":301,"name":"guest301"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10,"run":60},"guests":{"policy":{"201":"shutdown","202":"shutdown","300":"shutdown","301":"shutdown","401":"shutdown","all":"migrate"},"patch":{}},"on_repository_change":"continue","repair_dpkg":"never","nodes":{"pve2":{"receive_guests":false}},"machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}},"files":{"kind":"omv","vmid":301,"name":"guest301"}}}
 # started by an operator with the plan that was shown
 # swarm: ceph rebalances, disk full, kernel error, kill, link, power cycle, repository moves, every 1800 s; 0 % of the calls fail; away for 1 h after a snapshot; after a step: power cycle, alert
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -212,7 +212,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 3
-    moves_to_one: 2
+    moves_per_target: 2
     memory_reserve_percent: 5
     failed_nodes: 1
   deadlines:
@@ -224,18 +224,19 @@ config:
     rejoin: 10
     run: 60
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "201": shutdown
       "202": shutdown
       "300": shutdown
       "301": shutdown
       "401": shutdown
+      all: migrate
     patch: {}
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: never
-  never_migrate_to:
-    - pve2
+  nodes:
+    pve2:
+      receive_guests: false
   machines:
     network:
       kind: unifi

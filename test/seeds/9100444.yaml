@@ -2,7 +2,7 @@
 # nodes: pve1 (6 packages, a kernel), pve2 (9 packages, a kernel), pve3 (7 packages, a kernel), pve4 (10 packages); proxroll on pve3
 # guests: ct 100 on pve1 local, vm 200 on pve2 stopped, vm 201 on pve2 HA, vm 300 on pve3, vm 301 on pve3, ct 400 on pve4, vm 401 on pve4
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"block"},"by_vmid":{"100":"leave"},"patch":{"100":{"name":"guest100","snapshot":true,"hold_paths":["/srv/do-not-patch"]}}},"deactivate_proxlb":true,"repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1,"hold_paths":["/srv/do-not-patch"]},"media":{"kind":"linux","host":"192.0.2.6","hold_paths":["/srv/do-not-patch"]},"backup":{"kind":"pbs","vmid":201,"name":"guest201","hold_paths":["/srv/do-not-patch"]}},"windows":["sun 05:00-05:35","sun 06:15-06:48","daily 08:00-03:00"],"time_zone":"Europe/Berlin"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"leave","all":"migrate","tag:odd":"block"},"patch":{"100":{"name":"guest100","snapshot":true,"hold_paths":["/srv/do-not-patch"]}}},"deactivate_proxlb":true,"repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1,"hold_paths":["/srv/do-not-patch"]},"media":{"kind":"linux","host":"192.0.2.6","hold_paths":["/srv/do-not-patch"]},"backup":{"kind":"pbs","vmid":201,"name":"guest201","hold_paths":["/srv/do-not-patch"]}},"windows":["sun 05:00-05:35","sun 06:15-06:48","daily 08:00-03:00"],"time_zone":"Europe/Berlin"}
 # started by the timer, without an approval
 # swarm: apt lock, guest moved, slow boot, every 480 s; 0.2 % of the calls fail; after a step: power cycle, client work, alert, guest repository moves; after a warning: cancel, client work; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -302,11 +302,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: block
-    by_vmid:
+    policy:
       "100": leave
+      all: migrate
+      tag:odd: block
     patch:
       "100":
         name: guest100

@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages), pve2 (4 packages, a kernel), pve3 (3 packages, a kernel); proxroll on pve3
 # guests: vm 200 on pve2 local
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_to_one":2,"memory_reserve_percent":5,"failed_nodes":2,"guests_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"200":"shutdown"},"patch":{}},"new_kernel":"try","repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":200,"name":"guest200"}},"windows":["sun 04:00-04:33","sun 05:15-06:07","daily 07:00-02:00"],"time_zone":"UTC","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":2,"guests_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","all":"migrate"},"patch":{}},"new_kernel":"try","repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":200,"name":"guest200"}},"windows":["sun 04:00-04:33","sun 05:15-06:07","daily 07:00-02:00"],"time_zone":"UTC","hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
 # started by an operator with the plan that was shown
 # swarm: apt lock, flapping, guest lock, hang, hold, link, new kernel hangs, slow boot, every 1800 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: power cycle, ceph rebalances, long backup, client work, alert; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -116,7 +116,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 1
-    moves_to_one: 2
+    moves_per_target: 2
     memory_reserve_percent: 5
     failed_nodes: 2
     guests_at_once: 1
@@ -128,9 +128,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "200": shutdown
+      all: migrate
     patch: {}
   new_kernel: try
   repair_dpkg: never

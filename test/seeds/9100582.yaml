@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages, a kernel), pve2 (9 packages), pve3 (8 packages), pve4 (nothing pending); proxroll on pve1
 # guests: vm 100 on pve1, vm 200 on pve2, ct 201 on pve2 HA, vm 202 on pve2 HA, vm 300 on pve3 HA, vm 301 on pve3 stopped HA, vm 302 on pve3
 # quorum: {"qdevice":{}}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"shutdown"},"by_vmid":{},"patch":{"100":{"name":"guest100","snapshot":true},"200":{"name":"guest200","snapshot":true},"201":{"name":"guest201","snapshot":true},"202":{"name":"guest202","snapshot":true},"300":{"name":"guest300","snapshot":true},"301":{"name":"guest301","snapshot":true},"302":{"name":"guest302","snapshot":true}}},"reboot_by":"soft","kernel_errors":"pause","deactivate_rebalance":true,"moved_packages":"go-on","machines":{"pi":{"kind":"linux","host":"10.99.0.250"}},"attempts":{"refresh":1,"fetch":3,"guest":3,"upgrade":4,"reboot":2,"other":3},"backups":{"newest":"3d"},"timer":"approved-plans"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"restart","tag:odd":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":true},"200":{"name":"guest200","snapshot":true},"201":{"name":"guest201","snapshot":true},"202":{"name":"guest202","snapshot":true},"300":{"name":"guest300","snapshot":true},"301":{"name":"guest301","snapshot":true},"302":{"name":"guest302","snapshot":true}}},"reboot_by":"soft","kernel_errors":"pause","deactivate_rebalance":true,"on_repository_change":"continue","machines":{"pi":{"kind":"linux","host":"10.99.0.250"}},"attempts":{"refresh":1,"fetch":3,"guest":3,"upgrade":4,"reboot":2,"other":3},"backups":{"newest":"3d"},"timer":"approved-plans"}
 # started by the timer, with an approval
 # swarm: archives locked, ceph rebalances, slow boot, torn, every 120 s; 0 % of the calls fail; snapshots fail; after a step: power cycle, long backup, alert; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -289,10 +289,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: shutdown
-    by_vmid: {}
+    policy:
+      all: restart
+      tag:odd: shutdown
     patch:
       "100":
         name: guest100
@@ -318,7 +317,7 @@ config:
   reboot_by: soft
   kernel_errors: pause
   deactivate_rebalance: true
-  moved_packages: go-on
+  on_repository_change: continue
   machines:
     pi:
       kind: linux

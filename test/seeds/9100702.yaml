@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, OSDs 0 1), pve2 (5 packages, OSDs 2 3), pve3 (5 packages, OSDs 4 5), pve4 (5 packages, OSDs 6 7); proxroll on pve1; Ceph: {"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: ct 100 on pve1 HA, vm 101 on pve1 local, vm 300 on pve3, vm 301 on pve3, vm 302 on pve3 HA, vm 400 on pve4 deaf
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"block"},"by_vmid":{"101":"leave"}},"reboot_by":"quick","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"windows":["sat 22:00-04:32","sun 05:15-06:10","daily 07:00-02:00"],"time_zone":"UTC","reboot_by_node":{"pve2":"normal"},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"101":"leave","all":"migrate","tag:odd":"block"}},"reboot_by":"quick","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"upgrade","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"},"ssh":{"user":"admin"}}},"windows":["sat 22:00-04:32","sun 05:15-06:10","daily 07:00-02:00"],"time_zone":"UTC","nodes":{"pve2":{"reboot_by":"normal"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
 # swarm: boots without a link, ceph rebalances, clock, guest refuses, hang, kernel error, power off, qdevice, every 120 s; 2 % of the calls fail; after a step: client work; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -235,11 +235,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: block
-    by_vmid:
+    policy:
       "101": leave
+      all: migrate
+      tag:odd: block
   reboot_by: quick
   machines:
     nas:
@@ -266,8 +265,9 @@ config:
     - sun 05:15-06:10
     - daily 07:00-02:00
   time_zone: UTC
-  reboot_by_node:
-    pve2: normal
+  nodes:
+    pve2:
+      reboot_by: normal
   harmless_ceph_checks:
     - POOL_NO_REDUNDANCY
 do:

@@ -2,7 +2,7 @@
 # nodes: pve1 (9 packages), pve2 (8 packages, a kernel), pve3 (8 packages, a kernel); proxroll on pve3
 # guests: vm 100 on pve1 HA, vm 101 on pve1, vm 102 on pve1 HA, vm 300 on pve3 HA, vm 301 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"restart"},"by_vmid":{},"patch":{"100":{"name":"guest100","snapshot":true,"checks":["tcp://:80"],"hold_paths":["/srv/do-not-patch"]},"101":{"name":"guest101","snapshot":true,"checks":["tcp://:80"],"hold_paths":["/srv/do-not-patch"]}}},"deactivate_rebalance":true,"machines":{"backup":{"kind":"pbs","vmid":300,"name":"guest300","hold_paths":["/srv/do-not-patch"]}},"windows":["sun 04:00-04:32","sun 05:15-06:06","daily 07:00-02:00"],"time_zone":"UTC","vm_memory":"used","backups":{"newest":"3d"},"nodes":{"pve3":{"reboot":"always"}},"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run","timeout_minutes":20,"retry_minutes":5}}}
+# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":3,"moves_per_target":2,"memory_reserve_percent":5,"failed_nodes":0},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","tag:odd":"restart"},"patch":{"100":{"name":"guest100","snapshot":true,"checks":["tcp://:80"],"hold_paths":["/srv/do-not-patch"]},"101":{"name":"guest101","snapshot":true,"checks":["tcp://:80"],"hold_paths":["/srv/do-not-patch"]}}},"deactivate_rebalance":true,"machines":{"backup":{"kind":"pbs","vmid":300,"name":"guest300","hold_paths":["/srv/do-not-patch"]}},"windows":["sun 04:00-04:32","sun 05:15-06:06","daily 07:00-02:00"],"time_zone":"UTC","vm_memory":"used","backups":{"newest":"3d"},"nodes":{"pve3":{"reboot":"always"}},"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run","timeout_minutes":20,"retry_minutes":5}}}
 # started by an operator with the plan that was shown
 # swarm: failing postinst, flapping, no fast restart, every 1800 s; 0 % of the calls fail; snapshots fail; after a step: pause, power cycle, ceph rebalances, long backup, client work; after a warning: pause; after a pause: repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -298,10 +298,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: restart
-    by_vmid: {}
+    policy:
+      all: migrate
+      tag:odd: restart
     patch:
       "100":
         name: guest100

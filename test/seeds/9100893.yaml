@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1 local
 # quorum: {}
-# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":1,"guests_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":true,"checks":["tcp://:80"]}}},"new_kernel":"try","deactivate_proxlb":true,"moved_packages":"go-on","repair_dpkg":"never","windows":["sun 04:00-04:35","sun 05:15-05:48","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":1,"guests_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","all":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":true,"checks":["tcp://:80"]}}},"new_kernel":"try","deactivate_proxlb":true,"on_repository_change":"continue","repair_dpkg":"never","windows":["sun 04:00-04:35","sun 05:15-05:48","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"timer":"approved-plans"}
 # swarm: clock, guest appears, kernel error, lists locked, no fast restart, power off, slow boot, every 1800 s; 0 % of the calls fail; away for 1 h after a snapshot; snapshots fail; after a step: pause, ceph rebalances, long backup, client work, alertmanager down; after a warning: cancel
 intent: Whatever goes wrong, nothing must break, and the cancelled run must end as cancelled
 world: empty
@@ -78,9 +78,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
+      all: shutdown
     patch:
       "100":
         name: guest100
@@ -89,7 +89,7 @@ config:
           - tcp://:80
   new_kernel: try
   deactivate_proxlb: true
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: never
   windows:
     - sun 04:00-04:35

@@ -2,7 +2,7 @@
 # nodes: pve1 (6 packages, a kernel, OSDs 0 1), pve2 (7 packages, a kernel, OSDs 2 3), pve3 (5 packages, a kernel, OSDs 4 5), pve4 (8 packages, OSDs 6 7), pve5 (6 packages, a kernel, OSDs 8 9), pve6 (7 packages, a kernel, OSDs 10 11); proxroll on pve5; Ceph: {"monitors":["pve4","pve5","pve6"],"managers":["pve1","pve3"],"mds":["pve4","pve1"],"outdated":["pve1","osd.2"],"crushNames":{"pve1":"oldname"}}
 # guests: vm 100 on pve1 HA, vm 101 on pve1 HA, vm 102 on pve1, vm 200 on pve2, vm 201 on pve2 stopped, vm 300 on pve3, vm 301 on pve3, ct 500 on pve5, vm 501 on pve5, vm 600 on pve6, vm 601 on pve6, vm 602 on pve6 HA
 # quorum: {}
-# config: {"drain":"always","reboot":"never","return_guests":false,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"102":"shutdown","600":"shutdown","all":"migrate","guest200":"shutdown","guest300":"shutdown","guest301":"shutdown","guest500":"shutdown","guest601":"shutdown"},"patch":{"pool:prod":true,"pool:lab":{"snapshot":true},"tag:red":true,"tag:patch":true,"tag:frozen":"never"}},"reboot_by":"quick","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":102,"name":"guest102","snapshot":true},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1"},"ssh":{"user":"admin"}}},"windows":["sat 22:00-05:33","sun 06:15-06:47","daily 08:00-03:00"],"time_zone":"Europe/Berlin","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"never_migrate_to":["pve1"],"backups":{"newest":"3d"}}
+# config: {"drain":"always","reboot":"never","return_guests":false,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"102":"shutdown","600":"shutdown","all":"migrate","guest200":"shutdown","guest300":"shutdown","guest301":"shutdown","guest500":"shutdown","guest601":"shutdown"},"patch":{"pool:prod":true,"pool:lab":{"snapshot":true},"tag:red":true,"tag:patch":true,"tag:frozen":"never"}},"reboot_by":"quick","clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":102,"name":"guest102","snapshot":true},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1"},"ssh":{"user":"admin"}}},"windows":["sat 22:00-05:33","sun 06:15-06:47","daily 08:00-03:00"],"time_zone":"Europe/Berlin","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"nodes":{"pve1":{"receive_guests":false}},"backups":{"newest":"3d"}}
 # targets: node:pve6
 # swarm: apt lock, boots without storage, kernel error, next boot, every 120 s; 0 % of the calls fail; away for 1 h after a snapshot; snapshots fail; restarts do damage; after a step: client work, alert, guest started, guest repository moves, version rejected, maintenance ended
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -607,8 +607,9 @@ config:
     server: http://192.0.2.9:9093
     wait_for:
       - DiskFailing
-  never_migrate_to:
-    - pve1
+  nodes:
+    pve1:
+      receive_guests: false
   backups:
     newest: 3d
 chance:

@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages, a kernel, OSDs 0 1), pve2 (6 packages, a kernel, OSDs 2 3), pve3 (6 packages, a kernel, OSDs 4 5); proxroll on pve2; Ceph: {"monitors":["pve1","pve2","pve3"],"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: vm 100 on pve1, vm 101 on pve1 HA, vm 300 on pve3, ct 301 on pve3 HA deaf, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"leave"},"by_vmid":{},"patch":{"101":{"name":"guest101","update":"update"},"301":{"name":"guest301","update":"update"}}},"new_kernel":"try","windows":["sun 04:00-04:56","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"vm_memory":"used","harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"nodes":{"pve1":{"reboot":"when-needed"}},"timer":"approved-plans"}
+# config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","tag:odd":"leave"},"patch":{"101":{"name":"guest101","update":"update"},"301":{"name":"guest301","update":"update"}}},"new_kernel":"try","windows":["sun 04:00-04:56","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"vm_memory":"used","harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"nodes":{"pve1":{"reboot":"when-needed"}},"timer":"approved-plans"}
 # started by an operator with the plan that was shown
 # swarm: power cycle, qdevice, every 45 s; 0.2 % of the calls fail; away for 3 h after a snapshot; after a step: power cycle, ceph rebalances, alert, guest repository moves; after a pause: timer; after a handover: cancel, pause
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -216,10 +216,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: leave
-    by_vmid: {}
+    policy:
+      all: migrate
+      tag:odd: leave
     patch:
       "101":
         snapshot: false

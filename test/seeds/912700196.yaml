@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages), pve2 (4 packages, a kernel), pve3 (2 packages, a kernel), pve4 (4 packages, a kernel), pve5 (3 packages), pve6 (nothing pending); proxroll on pve4
 # guests: vm 100 on pve1, vm 200 on pve2, ct 201 on pve2 local, ct 300 on pve3 stopped deaf, vm 301 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","201":"shutdown","all":"migrate-or-shutdown","guest301":"shutdown"},"patch":{}},"excluded_nodes":["pve5"],"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"nodes":{"pve6":{"reboot":"never"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","201":"shutdown","all":"migrate-or-shutdown","guest301":"shutdown"},"patch":{}},"nodes":{"pve5":{"patch":false},"pve6":{"reboot":"never"}},"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}}}
 # started by an operator with the plan that was shown
 # swarm: hold, link, every 1800 s; 0 % of the calls fail; away for 1 h after a snapshot; restarts do damage; after a step: pause, client work, alert, manual reboot; after a pause: timer, repository moves; after a handover: pause
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -236,8 +236,11 @@ config:
       all: migrate-or-shutdown
       guest301: shutdown
     patch: {}
-  excluded_nodes:
-    - pve5
+  nodes:
+    pve5:
+      patch: false
+    pve6:
+      reboot: never
   on_repository_change: continue
   machines:
     nas:
@@ -247,9 +250,6 @@ config:
     media:
       kind: linux
       host: 192.0.2.6
-  nodes:
-    pve6:
-      reboot: never
 chance:
   kinds:
     - hold

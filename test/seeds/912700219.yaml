@@ -2,7 +2,7 @@
 # nodes: pve1 (6 packages, a kernel); proxroll on pve1
 # guests: ct 100 on pve1, vm 101 on pve1 local, ct 102 on pve1 local
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","all":"shutdown","type:ct":"shutdown","pool:lab":"shutdown","tag:red":"shutdown","guest102":"shutdown"},"patch":{}},"new_kernel":"boot","allow_removals":["libold*"],"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"reboot":"always","kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":102,"name":"guest102"}},"timer":"approved-plans","hooks":{"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes","only":["pve1"]},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","tags":["odd","patch"]},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","all":"shutdown","type:ct":"shutdown","pool:lab":"shutdown","tag:red":"shutdown","guest102":"shutdown"},"patch":{}},"new_kernel":"boot","allow_removals":["libold*"],"on_repository_change":"continue","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"reboot":"always","kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":102,"name":"guest102"}},"timer":"approved-plans","hooks":{"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes","only":["pve1"]},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests","only":["tag:odd","tag:patch"]},"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"}}}
 # swarm: hang, lists locked, login, power off, qdevice, service, every 120 s; 0 % of the calls fail; after a step: guest repository moves; after a warning: alert; after a pause: version rejected; after a handover: cancel
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -204,9 +204,9 @@ config:
       for: guests
       before: /usr/local/sbin/before-guests
       after: /usr/local/sbin/after-guests
-      tags:
-        - odd
-        - patch
+      only:
+        - tag:odd
+        - tag:patch
     machines:
       for: machines
       before: /usr/local/sbin/before-machines

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel), pve2 (9 packages, a kernel), pve3 (nothing pending), pve4 (7 packages, a kernel); proxroll on pve2
 # guests: ct 200 on pve2 local, vm 201 on pve2, vm 202 on pve2 HA
 # quorum: {"qdevice":{}}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate-or-shutdown","by_vmid":{"200":"shutdown","201":"shutdown","202":"shutdown"},"patch":{},"by_tag":{}},"new_kernel":"try-or-block","reboot_by":"quick","deactivate_proxlb":true,"clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":202,"name":"guest202"},"pi":{"kind":"linux","host":"10.99.0.250"},"files":{"kind":"omv","vmid":200,"name":"guest200"}},"windows":["sun 04:00-04:34","sun 05:15-05:50","daily 07:00-02:00"],"time_zone":"UTC","new_kernel_series_days":0}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","201":"shutdown","202":"shutdown","all":"migrate-or-shutdown"},"patch":{}},"new_kernel":"try-or-block","reboot_by":"quick","deactivate_proxlb":true,"clean_up":"autoremove","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":202,"name":"guest202"},"pi":{"kind":"linux","host":"10.99.0.250"},"files":{"kind":"omv","vmid":200,"name":"guest200"}},"windows":["sun 04:00-04:34","sun 05:15-05:50","daily 07:00-02:00"],"time_zone":"UTC","new_kernel_series_days":0}
 # started by an operator with the plan that was shown
 # swarm: boots without guests, flapping, guest appears, hang, link, power cycle, qdevice, every 120 s; 0 % of the calls fail; away for 168 h after a snapshot; snapshots fail; pools misbehave; after a step: ceph rebalances, long backup, client work, alert, second run, repository moves, manual shutdown; after a pause: timer, repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -326,13 +326,12 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate-or-shutdown
-    by_vmid:
+    policy:
       "200": shutdown
       "201": shutdown
       "202": shutdown
+      all: migrate-or-shutdown
     patch: {}
-    by_tag: {}
   new_kernel: try-or-block
   reboot_by: quick
   deactivate_proxlb: true

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, OSDs 0 1), pve2 (8 packages, OSDs 2 3), pve3 (17 packages, a kernel, OSDs 4 5), pve4 (3 packages, OSDs 6 7); proxroll on pve3; Ceph: {"checks":{"POOL_NO_REDUNDANCY":{"severity":"HEALTH_WARN"}}}
 # guests: ct 100 on pve1 stopped, vm 101 on pve1, vm 200 on pve2 stopped, ct 201 on pve2, ct 400 on pve4 deaf
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"400":"block"},"patch":{}},"new_kernel":"try","kernel_errors":"pause","deactivate_proxlb":true,"on_repository_change":"continue","repair_dpkg":"never","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":400,"name":"guest400"},"pi":{"kind":"linux","host":"10.99.0.250"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4"},"ssh":{"user":"admin"}}},"storage_servers":{"nas":"10.98.0.201"},"windows":["sun 04:00-04:34","sun 05:15-05:56","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"lead_node":"pve2","lead_days":14,"nodes":{"pve4":{"reboot":"never","receive_guests":false}},"restart_for_fixes":"all","hooks":{"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"},"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"400":"block","all":"migrate"},"patch":{}},"new_kernel":"try","kernel_errors":"pause","deactivate_proxlb":true,"on_repository_change":"continue","repair_dpkg":"never","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":400,"name":"guest400"},"pi":{"kind":"linux","host":"10.99.0.250"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4"},"ssh":{"user":"admin"}}},"storage_servers":{"nas":"10.98.0.201"},"windows":["sun 04:00-04:34","sun 05:15-05:56","daily 07:00-02:00"],"time_zone":"UTC","alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"],"lead_node":"pve2","lead_days":14,"nodes":{"pve4":{"reboot":"never","receive_guests":false}},"restart_for_fixes":"all","hooks":{"machines":{"for":"machines","before":"/usr/local/sbin/before-machines","after":"/usr/local/sbin/after-machines"},"nodes":{"for":"nodes","before":"/usr/local/sbin/before-nodes","after":"/usr/local/sbin/after-nodes"},"run":{"for":"run","before":"/usr/local/sbin/before-run","after":"/usr/local/sbin/after-run"},"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
 # started by an operator with the plan that was shown
 # swarm: backup, link, every 1800 s; 0 % of the calls fail; pools misbehave; after a step: power cycle, client work, version rejected, patched node gets worse; after a warning: client work; after a pause: timer, repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -399,9 +399,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "400": block
+      all: migrate
     patch: {}
   new_kernel: try
   kernel_errors: pause

@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel), pve2 (nothing pending), pve3 (nothing pending); proxroll on pve1
 # guests: vm 100 on pve1, vm 101 on pve1, ct 102 on pve1 HA, ct 200 on pve2, vm 201 on pve2 HA, vm 300 on pve3, vm 301 on pve3, vm 302 on pve3 HA
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_to_one":4,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{}},"deactivate_proxlb":true,"deactivate_rebalance":true,"clean_up":"autoremove","attempts":{"refresh":2,"fetch":1,"guest":1,"upgrade":2,"reboot":4,"other":1},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":4,"memory_reserve_percent":5,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"}},"deactivate_proxlb":true,"deactivate_rebalance":true,"clean_up":"autoremove","attempts":{"refresh":2,"fetch":1,"guest":1,"upgrade":2,"reboot":4,"other":1},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
 # swarm: guest appears, lists locked, login, power cycle, every 480 s; 2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -127,7 +127,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 1
-    moves_to_one: 4
+    moves_per_target: 4
     memory_reserve_percent: 5
     failed_nodes: 2
   deadlines:
@@ -138,8 +138,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
   deactivate_proxlb: true
   deactivate_rebalance: true
   clean_up: autoremove

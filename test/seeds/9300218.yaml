@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (11 packages, a kernel), pve3 (13 packages, a kernel), pve4 (13 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1 local deaf, ct 101 on pve1, vm 300 on pve3, vm 301 on pve3 stopped, vm 400 on pve4
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false},"101":{"name":"guest101"},"300":{"name":"guest300"},"301":{"name":"guest301","snapshot":false},"400":{"name":"guest400","snapshot":false}}},"new_kernel":"boot","on_repository_change":"continue","repair_dpkg":"always","clean_up":"autoclean","attempts":{"refresh":4,"fetch":1,"guest":2,"upgrade":1,"reboot":1,"other":1},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","all":"migrate"},"patch":{"100":{"name":"guest100","snapshot":false},"101":{"name":"guest101"},"300":{"name":"guest300"},"301":{"name":"guest301","snapshot":false},"400":{"name":"guest400","snapshot":false}}},"new_kernel":"boot","on_repository_change":"continue","repair_dpkg":"always","clean_up":"autoclean","attempts":{"refresh":4,"fetch":1,"guest":2,"upgrade":1,"reboot":1,"other":1},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
 # swarm: archives locked, backup, guest refuses, kill, power cycle, power off, service, slow boot, every 120 s; 0 % of the calls fail; away for 168 h after a snapshot; after a step: alert, alertmanager down, lists refreshed, manual shutdown, manual maintenance; after a warning: alert; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -304,9 +304,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
+      all: migrate
     patch:
       "100":
         name: guest100

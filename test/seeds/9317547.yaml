@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages), pve2 (1 packages, a kernel), pve3 (2 packages), pve4 (nothing pending), pve5 (nothing pending); proxroll on pve3
 # guests: vm 100 on pve1, ct 101 on pve1, ct 102 on pve1, vm 200 on pve2, ct 201 on pve2, vm 300 on pve3, vm 400 on pve4, vm 401 on pve4, vm 500 on pve5 local, vm 501 on pve5 stopped, vm 502 on pve5
 # quorum: {}
-# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":1,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"shutdown"},"by_vmid":{"500":"leave"}},"kernel_errors":"warn","repair_dpkg":"always","clean_up":"autoremove"}
+# config: {"drain":"auto","reboot":"always","return_guests":true,"limits":{"moves_at_once":1,"replica_age_minutes":30},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"500":"leave","all":"migrate","tag:odd":"shutdown"}},"kernel_errors":"warn","repair_dpkg":"always","clean_up":"autoremove"}
 # swarm: apt lock, boots without guests, guest appears, guest moved, every 45 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -173,11 +173,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "500": leave
+      all: migrate
+      tag:odd: shutdown
   kernel_errors: warn
   repair_dpkg: always
   clean_up: autoremove

@@ -2,7 +2,7 @@
 # nodes: pve1 (2 packages, OSDs 0 1), pve2 (4 packages, a kernel, OSDs 2 3), pve3 (4 packages, a kernel, OSDs 4 5); proxroll on pve2
 # guests: vm 100 on pve1, vm 101 on pve1 HA, ct 102 on pve1 HA, ct 200 on pve2, vm 201 on pve2 HA deaf, vm 202 on pve2 HA, vm 300 on pve3 HA
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"102":{"name":"guest102","snapshot":false},"200":{"name":"guest200","snapshot":false},"300":{"name":"guest300","snapshot":true}}},"moved_packages":"go-on","attempts":{"refresh":1,"fetch":4,"guest":1,"upgrade":4,"reboot":1,"other":3},"windows":["sun 05:00-06:30","sun 07:10-23:59"],"time_zone":"Europe/Berlin"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"102":{"name":"guest102","snapshot":false},"200":{"name":"guest200","snapshot":false},"300":{"name":"guest300","snapshot":true}}},"on_repository_change":"continue","attempts":{"refresh":1,"fetch":4,"guest":1,"upgrade":4,"reboot":1,"other":3},"windows":["sun 05:00-06:30","sun 07:10-23:59"],"time_zone":"Europe/Berlin"}
 # swarm: archives locked, boots without storage, qdevice, every 480 s; 2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -175,8 +175,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "102":
         name: guest102
@@ -187,7 +187,7 @@ config:
       "300":
         name: guest300
         snapshot: true
-  moved_packages: go-on
+  on_repository_change: continue
   attempts:
     refresh: 1
     fetch: 4

@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (10 packages, a kernel), pve3 (8 packages, a kernel), pve4 (nothing pending), pve5 (6 packages, a kernel), pve6 (7 packages, a kernel); proxroll on pve5
 # guests: vm 100 on pve1 local, vm 200 on pve2, ct 201 on pve2 HA deaf, vm 300 on pve3, vm 301 on pve3 HA, vm 302 on pve3, vm 400 on pve4, ct 401 on pve4 HA, vm 600 on pve6, vm 601 on pve6, vm 602 on pve6
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"leave"},"by_vmid":{"100":"leave"},"patch":{"200":{"name":"guest200","snapshot":false},"300":{"name":"guest300","snapshot":false},"301":{"name":"guest301","snapshot":true},"302":{"name":"guest302","snapshot":true},"401":{"name":"guest401","snapshot":false},"600":{"name":"guest600","snapshot":false},"601":{"name":"guest601","snapshot":true},"602":{"name":"guest602","snapshot":true}}},"clean_up":"autoremove"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"leave","all":"migrate","tag:odd":"leave"},"patch":{"200":{"name":"guest200","snapshot":false},"300":{"name":"guest300","snapshot":false},"301":{"name":"guest301","snapshot":true},"302":{"name":"guest302","snapshot":true},"401":{"name":"guest401","snapshot":false},"600":{"name":"guest600","snapshot":false},"601":{"name":"guest601","snapshot":true},"602":{"name":"guest602","snapshot":true}}},"clean_up":"autoremove"}
 # swarm: backup, clock, guest appears, guest moved, new kernel hangs, old kernel, power cycle, power off, every 480 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -336,11 +336,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: leave
-    by_vmid:
+    policy:
       "100": leave
+      all: migrate
+      tag:odd: leave
     patch:
       "200":
         name: guest200

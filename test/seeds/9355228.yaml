@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (8 packages, a kernel), pve3 (nothing pending), pve4 (8 packages); proxroll on pve2
 # guests: vm 100 on pve1 HA, vm 200 on pve2 HA, ct 201 on pve2 HA, vm 300 on pve3, vm 301 on pve3 HA
 # quorum: {"qdevice":{}}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{},"patch":{"100":{"name":"guest100","snapshot":true},"200":{"name":"guest200","snapshot":false},"301":{"name":"guest301","snapshot":false}}},"kernel_errors":"pause","excluded_nodes":["pve1"],"clean_up":"autoclean"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":true},"200":{"name":"guest200","snapshot":false},"301":{"name":"guest301","snapshot":false}}},"kernel_errors":"pause","nodes":{"pve1":{"patch":false}},"clean_up":"autoclean"}
 # swarm: backup, boots without storage, clock, guest appears, kernel error, login, new kernel hangs, qdevice, every 480 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -189,8 +189,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid: {}
+    policy:
+      all: shutdown
     patch:
       "100":
         name: guest100
@@ -202,8 +202,9 @@ config:
         name: guest301
         snapshot: false
   kernel_errors: pause
-  excluded_nodes:
-    - pve1
+  nodes:
+    pve1:
+      patch: false
   clean_up: autoclean
 chance:
   kinds:

@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (8 packages), pve3 (nothing pending), pve4 (6 packages, a kernel), pve5 (8 packages, a kernel), pve6 (nothing pending); proxroll on pve1
 # guests: vm 300 on pve3, ct 400 on pve4, vm 401 on pve4, ct 500 on pve5 deaf, vm 501 on pve5, vm 600 on pve6, ct 601 on pve6 stopped, vm 602 on pve6
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"migrate"},"by_vmid":{},"patch":{"300":{"name":"guest300","snapshot":true},"400":{"name":"guest400","snapshot":true},"500":{"name":"guest500","snapshot":true},"601":{"name":"guest601","snapshot":false},"602":{"name":"guest602","snapshot":false}}},"attempts":{"refresh":4,"fetch":4,"guest":1,"upgrade":3,"reboot":1,"other":2},"windows":["sat 22:00-04:40","sun 06:02-23:00"],"time_zone":"UTC"}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate","tag:odd":"migrate"},"patch":{"300":{"name":"guest300","snapshot":true},"400":{"name":"guest400","snapshot":true},"500":{"name":"guest500","snapshot":true},"601":{"name":"guest601","snapshot":false},"602":{"name":"guest602","snapshot":false}}},"attempts":{"refresh":4,"fetch":4,"guest":1,"upgrade":3,"reboot":1,"other":2},"windows":["sat 22:00-04:40","sun 06:02-23:00"],"time_zone":"UTC"}
 # swarm: apt lock, clock, disk full, guest deleted, hold, new kernel hangs, storage, every 480 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -250,10 +250,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
+      tag:odd: migrate
     patch:
       "300":
         name: guest300

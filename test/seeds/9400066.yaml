@@ -2,7 +2,7 @@
 # nodes: pve1 (9 packages, a kernel), pve2 (8 packages), pve3 (8 packages); proxroll on pve2
 # guests: vm 200 on pve2, ct 201 on pve2, ct 202 on pve2, ct 300 on pve3, vm 301 on pve3
 # quorum: {}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"300":{"name":"guest300","snapshot":true},"301":{"name":"guest301","snapshot":true}}},"moved_packages":"go-on","repair_dpkg":"always","attempts":{"refresh":3,"fetch":3,"guest":1,"upgrade":2,"reboot":3,"other":3}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"300":{"name":"guest300","snapshot":true},"301":{"name":"guest301","snapshot":true}}},"on_repository_change":"continue","repair_dpkg":"always","attempts":{"refresh":3,"fetch":3,"guest":1,"upgrade":2,"reboot":3,"other":3}}
 # swarm: guest lock, guest refuses, hang, every 45 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -182,8 +182,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "300":
         name: guest300
@@ -191,7 +191,7 @@ config:
       "301":
         name: guest301
         snapshot: true
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: always
   attempts:
     refresh: 3

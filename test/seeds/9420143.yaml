@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (3 packages), pve3 (3 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1, vm 101 on pve1, vm 200 on pve2 local, ct 201 on pve2 stopped, ct 202 on pve2 stopped deaf
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"200":"shutdown"}},"kernel_errors":"pause"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","all":"migrate"}},"kernel_errors":"pause"}
 # swarm: disk full, failing postinst, power off, qdevice, every 45 s; 2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -113,9 +113,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "200": shutdown
+      all: migrate
   kernel_errors: pause
 chance:
   kinds:

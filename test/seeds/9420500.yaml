@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel), pve2 (5 packages, a kernel), pve3 (9 packages, a kernel), pve4 (6 packages), pve5 (nothing pending); proxroll on pve1
 # guests: vm 100 on pve1 HA, vm 101 on pve1 local, vm 200 on pve2 HA, vm 201 on pve2 HA, vm 202 on pve2 HA, vm 300 on pve3, vm 301 on pve3 HA, vm 302 on pve3 HA, vm 500 on pve5 HA, vm 501 on pve5
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"shutdown"},"by_vmid":{"101":"leave"},"patch":{}},"repair_dpkg":"always","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"101":"leave","all":"restart","tag:odd":"shutdown"},"patch":{}},"repair_dpkg":"always","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}}}
 # swarm: guest appears, guest refuses, hang, link, login, next boot, qdevice, every 45 s; 2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -354,11 +354,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "101": leave
+      all: restart
+      tag:odd: shutdown
     patch: {}
   repair_dpkg: always
   clean_up: autoremove

@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (2 packages, a kernel), pve3 (4 packages, a kernel), pve4 (4 packages, a kernel), pve5 (2 packages, a kernel), pve6 (3 packages, a kernel); proxroll on pve4
 # guests: ct 200 on pve2 local, vm 300 on pve3, vm 400 on pve4, vm 500 on pve5, ct 501 on pve5, vm 502 on pve5 local, vm 600 on pve6, vm 601 on pve6 deaf
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"leave"},"by_vmid":{"200":"leave","502":"leave"},"patch":{"500":{"name":"guest500","snapshot":true},"501":{"name":"guest501","snapshot":false},"502":{"name":"guest502","snapshot":true},"600":{"name":"guest600","snapshot":false}}},"moved_packages":"go-on","machines":{"backup":{"kind":"pbs","vmid":300,"name":"guest300"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"}}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"leave","502":"leave","all":"restart","tag:odd":"leave"},"patch":{"500":{"name":"guest500","snapshot":true},"501":{"name":"guest501","snapshot":false},"502":{"name":"guest502","snapshot":true},"600":{"name":"guest600","snapshot":false}}},"on_repository_change":"continue","machines":{"backup":{"kind":"pbs","vmid":300,"name":"guest300"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"},"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3","74:ac:b9:00:00:05":"device4","74:ac:b9:00:00:06":"device5"}}}}
 # swarm: apt lock, clock, guest lock, hang, next boot, storage, every 480 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -365,12 +365,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: leave
-    by_vmid:
+    policy:
       "200": leave
       "502": leave
+      all: restart
+      tag:odd: leave
     patch:
       "500":
         name: guest500
@@ -384,7 +383,7 @@ config:
       "600":
         name: guest600
         snapshot: false
-  moved_packages: go-on
+  on_repository_change: continue
   machines:
     backup:
       snapshot: false

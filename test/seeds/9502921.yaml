@@ -2,7 +2,7 @@
 # nodes: pve1 (6 packages, a kernel, OSDs 0 1), pve2 (7 packages, a kernel, OSDs 2 3), pve3 (8 packages, a kernel, OSDs 4 5); proxroll on pve3
 # guests: vm 100 on pve1 HA, vm 101 on pve1 HA, vm 102 on pve1, vm 200 on pve2 deaf, vm 300 on pve3 local, ct 301 on pve3, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"300":"shutdown"},"patch":{}},"allow_removals":["libold*"],"repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":102,"name":"guest102"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"300":"shutdown","all":"migrate"},"patch":{}},"allow_removals":["libold*"],"repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":102,"name":"guest102"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"harmless_ceph_checks":["POOL_NO_REDUNDANCY"]}
 # swarm: apt lock, backup, flapping, guest moved, kill, login, repository moves, every 45 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -249,9 +249,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "300": shutdown
+      all: migrate
     patch: {}
   allow_removals:
     - libold*

@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages), pve2 (3 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1, vm 101 on pve1, vm 200 on pve2 local, vm 201 on pve2
 # quorum: {"twoNode":true}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"shutdown"},"by_vmid":{"200":"leave"},"patch":{}},"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"moved_packages":"go-on","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"leave","all":"restart","tag:odd":"shutdown"},"patch":{}},"upgrade":"security","upgrade_also":["pve-*","proxmox-*"],"on_repository_change":"continue","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"hold_paths":["/etc/proxroll/hold","/run/leave-me-alone"]}
 # swarm: apt lock, failing postinst, flapping, guest appears, guest deleted, qdevice, every 45 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -152,17 +152,16 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "200": leave
+      all: restart
+      tag:odd: shutdown
     patch: {}
   upgrade: security
   upgrade_also:
     - pve-*
     - proxmox-*
-  moved_packages: go-on
+  on_repository_change: continue
   machines:
     backup:
       snapshot: false

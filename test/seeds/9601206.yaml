@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages), pve2 (nothing pending); proxroll on pve1
 # guests: vm 100 on pve1, vm 101 on pve1 local, vm 102 on pve1
 # quorum: {"twoNode":true}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"101":"shutdown"},"patch":{}},"kernel_errors":"warn","moved_packages":"go-on","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"101":"shutdown","all":"migrate"},"patch":{}},"kernel_errors":"warn","on_repository_change":"continue","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}}}
 # swarm: guest moved, guest refuses, hang, kill, lists locked, login, person, power off, every 45 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -130,12 +130,12 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "101": shutdown
+      all: migrate
     patch: {}
   kernel_errors: warn
-  moved_packages: go-on
+  on_repository_change: continue
   clean_up: autoremove
   machines:
     backup:

@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages, a kernel), pve2 (5 packages, a kernel), pve3 (7 packages, a kernel), pve4 (9 packages), pve5 (nothing pending); proxroll on pve4
 # guests: vm 100 on pve1 HA, ct 200 on pve2, vm 201 on pve2 stopped local, vm 202 on pve2, vm 300 on pve3 HA, vm 301 on pve3 HA, vm 302 on pve3, ct 400 on pve4 local, ct 401 on pve4 deaf, vm 402 on pve4 deaf
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_to_one":2,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"201":"shutdown","400":"shutdown"}},"new_kernel":"try","moved_packages":"go-on","repair_dpkg":"never","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"}}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":2,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"201":"shutdown","400":"shutdown","all":"shutdown"}},"new_kernel":"try","on_repository_change":"continue","repair_dpkg":"never","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"restart","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2"}}}}
 # swarm: apt lock, boots without storage, disk full, flapping, guest lock, guest refuses, new kernel hangs, person, every 120 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -272,7 +272,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 4
-    moves_to_one: 2
+    moves_per_target: 2
     memory_reserve_percent: 20
     failed_nodes: 1
   deadlines:
@@ -283,12 +283,12 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "201": shutdown
       "400": shutdown
+      all: shutdown
   new_kernel: try
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: never
   machines:
     network:

@@ -2,7 +2,7 @@
 # nodes: pve1 (10 packages, a kernel), pve2 (5 packages, a kernel), pve3 (nothing pending), pve4 (nothing pending); proxroll on pve4
 # guests: vm 100 on pve1 stopped, vm 101 on pve1, vm 102 on pve1, ct 200 on pve2, vm 201 on pve2
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_to_one":3,"memory_reserve_percent":0,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{},"patch":{}},"moved_packages":"go-on","repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"attempts":{"refresh":2,"fetch":4,"guest":3,"upgrade":1,"reboot":3,"other":4}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":3,"memory_reserve_percent":0,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"shutdown"},"patch":{}},"on_repository_change":"continue","repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":100,"name":"guest100"},"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"}},"attempts":{"refresh":2,"fetch":4,"guest":3,"upgrade":1,"reboot":3,"other":4}}
 # swarm: guest moved, lists locked, every 45 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -174,7 +174,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 1
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 0
     failed_nodes: 1
   deadlines:
@@ -185,10 +185,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid: {}
+    policy:
+      all: shutdown
     patch: {}
-  moved_packages: go-on
+  on_repository_change: continue
   repair_dpkg: never
   machines:
     backup:

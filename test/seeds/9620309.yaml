@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1 local
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_to_one":1,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown"}},"repair_dpkg":"never","windows":["sat 22:00-04:40","sun 06:02-23:00"],"time_zone":"UTC","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1,"moves_per_target":1,"memory_reserve_percent":20,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","all":"shutdown"}},"repair_dpkg":"never","windows":["sat 22:00-04:40","sun 06:02-23:00"],"time_zone":"UTC","machines":{"network":{"kind":"unifi","host":"192.0.2.1","key":{"env":"KEY"},"action":"both","devices":{"74:ac:b9:00:00:01":"device0","74:ac:b9:00:00:02":"device1","74:ac:b9:00:00:03":"device2","74:ac:b9:00:00:04":"device3"}}}}
 # swarm: kill, repository moves, service, every 45 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -82,7 +82,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 1
-    moves_to_one: 1
+    moves_per_target: 1
     memory_reserve_percent: 20
     failed_nodes: 1
   deadlines:
@@ -93,9 +93,9 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
+      all: shutdown
   repair_dpkg: never
   windows:
     - sat 22:00-04:40

@@ -2,7 +2,7 @@
 # nodes: pve1 (2 packages, a kernel), pve2 (4 packages), pve3 (3 packages), pve4 (nothing pending), pve5 (3 packages, a kernel); proxroll on pve3
 # guests: ct 100 on pve1 stopped, vm 101 on pve1, vm 102 on pve1, vm 200 on pve2 deaf, vm 201 on pve2, vm 300 on pve3, ct 301 on pve3, vm 302 on pve3, vm 400 on pve4, ct 401 on pve4, ct 500 on pve5, vm 501 on pve5
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{"100":{"name":"guest100","snapshot":false},"101":{"name":"guest101","snapshot":true},"102":{"name":"guest102","snapshot":false},"200":{"name":"guest200","snapshot":true},"201":{"name":"guest201","snapshot":false},"300":{"name":"guest300","snapshot":false},"302":{"name":"guest302","snapshot":false},"401":{"name":"guest401","snapshot":true},"501":{"name":"guest501","snapshot":false}}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{"100":{"name":"guest100","snapshot":false},"101":{"name":"guest101","snapshot":true},"102":{"name":"guest102","snapshot":false},"200":{"name":"guest200","snapshot":true},"201":{"name":"guest201","snapshot":false},"300":{"name":"guest300","snapshot":false},"302":{"name":"guest302","snapshot":false},"401":{"name":"guest401","snapshot":true},"501":{"name":"guest501","snapshot":false}}}}
 # swarm: clock, flapping, guest appears, login, every 120 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -275,8 +275,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch:
       "100":
         name: guest100

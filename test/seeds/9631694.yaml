@@ -2,7 +2,7 @@
 # nodes: pve1 (5 packages, a kernel), pve2 (8 packages, a kernel), pve3 (7 packages, a kernel); proxroll on pve1
 # guests: vm 200 on pve2, vm 201 on pve2, vm 202 on pve2 local, ct 300 on pve3, vm 301 on pve3 stopped, vm 302 on pve3
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"restart","by_tag":{"odd":"migrate-with-disks"},"by_vmid":{"202":"migrate-with-disks"}},"new_kernel":"try-or-block","repair_dpkg":"never"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"202":"migrate-with-disks","all":"restart","tag:odd":"migrate-with-disks"}},"new_kernel":"try-or-block","repair_dpkg":"never"}
 # swarm: flapping, guest moved, service, every 45 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -168,11 +168,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: restart
-    by_tag:
-      odd: migrate-with-disks
-    by_vmid:
+    policy:
       "202": migrate-with-disks
+      all: restart
+      tag:odd: migrate-with-disks
   new_kernel: try-or-block
   repair_dpkg: never
 chance:

@@ -2,7 +2,7 @@
 # nodes: pve1 (4 packages, a kernel), pve2 (4 packages), pve3 (4 packages), pve4 (3 packages), pve5 (2 packages, a kernel), pve6 (2 packages); proxroll on pve5
 # guests: ct 100 on pve1, vm 101 on pve1, ct 102 on pve1, vm 200 on pve2, vm 201 on pve2, vm 202 on pve2, vm 400 on pve4 deaf, ct 401 on pve4 deaf, vm 500 on pve5, vm 501 on pve5
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3,"moves_to_one":3,"memory_reserve_percent":0,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{}},"repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"attempts":{"refresh":1,"fetch":2,"guest":4,"upgrade":2,"reboot":4,"other":1}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":3,"moves_per_target":3,"memory_reserve_percent":0,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{}},"repair_dpkg":"never","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}},"attempts":{"refresh":1,"fetch":2,"guest":4,"upgrade":2,"reboot":4,"other":1}}
 # swarm: backup, clock, flapping, next boot, repository moves, slow boot, every 120 s; 0 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -250,7 +250,7 @@ config:
   return_guests: false
   limits:
     moves_at_once: 3
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 0
     failed_nodes: 1
   deadlines:
@@ -261,8 +261,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch: {}
   repair_dpkg: never
   machines:

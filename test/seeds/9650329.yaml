@@ -2,7 +2,7 @@
 # nodes: pve1 (3 packages, a kernel), pve2 (2 packages), pve3 (nothing pending), pve4 (nothing pending), pve5 (2 packages), pve6 (nothing pending); proxroll on pve3
 # guests: ct 100 on pve1, vm 101 on pve1, ct 102 on pve1, ct 200 on pve2 local, vm 201 on pve2, vm 202 on pve2, vm 300 on pve3, ct 301 on pve3, vm 302 on pve3, vm 400 on pve4, vm 401 on pve4 local, ct 500 on pve5, vm 600 on pve6
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_to_one":4,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"200":"shutdown","401":"shutdown"},"patch":{}},"upgrade":"security","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}}}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":4,"memory_reserve_percent":20,"failed_nodes":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","401":"shutdown","all":"shutdown"},"patch":{}},"upgrade":"security","machines":{"backup":{"kind":"pbs","vmid":101,"name":"guest101"},"nas":{"kind":"omv","host":"192.0.2.5","wave":1},"media":{"kind":"linux","host":"192.0.2.6"}}}
 # swarm: apt lock, boots without storage, clock, kill, lists locked, every 45 s; 2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -255,7 +255,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 4
-    moves_to_one: 4
+    moves_per_target: 4
     memory_reserve_percent: 20
     failed_nodes: 2
   deadlines:
@@ -266,10 +266,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "200": shutdown
       "401": shutdown
+      all: shutdown
     patch: {}
   upgrade: security
   machines:

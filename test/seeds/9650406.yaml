@@ -2,7 +2,7 @@
 # nodes: pve1 (8 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1 local, vm 101 on pve1 local
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_to_one":3,"memory_reserve_percent":0,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"shutdown","by_vmid":{"100":"shutdown","101":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false},"101":{"name":"guest101","snapshot":false}}},"windows":["sun 05:00-06:30","sun 07:10-23:59"],"time_zone":"Europe/Berlin"}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"moves_per_target":3,"memory_reserve_percent":0,"failed_nodes":1},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","all":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false},"101":{"name":"guest101","snapshot":false}}},"windows":["sun 05:00-06:30","sun 07:10-23:59"],"time_zone":"Europe/Berlin"}
 # swarm: apt lock, clock, failing postinst, flapping, link, qdevice, storage, every 120 s; 0.2 % of the calls fail
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -97,7 +97,7 @@ config:
   return_guests: true
   limits:
     moves_at_once: 4
-    moves_to_one: 3
+    moves_per_target: 3
     memory_reserve_percent: 0
     failed_nodes: 1
   deadlines:
@@ -108,10 +108,10 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
+      all: shutdown
     patch:
       "100":
         name: guest100

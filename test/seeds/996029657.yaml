@@ -2,7 +2,7 @@
 # nodes: pve1 (11 packages, a kernel, OSDs 0 1), pve2 (14 packages, OSDs 2 3), pve3 (12 packages, OSDs 4 5), pve4 (13 packages, OSDs 6 7), pve5 (12 packages, OSDs 8 9), pve6 (11 packages, OSDs 10 11); proxroll on pve2; Ceph: {"monitors":["pve4","pve5","pve6"],"crushNames":{"pve4":"oldname"}}
 # guests: vm 100 on pve1, ct 200 on pve2, vm 201 on pve2, ct 202 on pve2, vm 300 on pve3 stopped, ct 301 on pve3 deaf, vm 400 on pve4 local deaf, ct 401 on pve4, vm 402 on pve4, vm 500 on pve5, vm 600 on pve6, vm 601 on pve6, ct 602 on pve6
 # quorum: {}
-# config: {"drain":"always","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","200":"shutdown","202":"shutdown","400":"shutdown","401":"shutdown","602":"shutdown"},"patch":{"200":{"name":"guest200","snapshot":false,"update":"update"},"201":{"name":"guest201","snapshot":false,"update":"update"},"202":{"name":"guest202","snapshot":false,"update":"update"},"300":{"name":"guest300","snapshot":false,"update":"update"},"400":{"name":"guest400","snapshot":false,"update":"update"},"401":{"name":"guest401","snapshot":false,"update":"update"},"402":{"name":"guest402","snapshot":false,"update":"update"},"602":{"name":"guest602","snapshot":true,"update":"update"}}},"new_kernel":"try","reboot_by":"quick","on_repository_change":"continue","repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":301,"name":"guest301"}},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"reboot_by_node":{"pve4":"quick"},"new_kernel_series_days":60,"nodes":{"pve4":{"reboot":"always"}}}
+# config: {"drain":"always","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":1,"replica_age_minutes":180},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","200":"shutdown","202":"shutdown","400":"shutdown","401":"shutdown","602":"shutdown","all":"migrate"},"patch":{"200":{"name":"guest200","snapshot":false,"update":"update"},"201":{"name":"guest201","snapshot":false,"update":"update"},"202":{"name":"guest202","snapshot":false,"update":"update"},"300":{"name":"guest300","snapshot":false,"update":"update"},"400":{"name":"guest400","snapshot":false,"update":"update"},"401":{"name":"guest401","snapshot":false,"update":"update"},"402":{"name":"guest402","snapshot":false,"update":"update"},"602":{"name":"guest602","snapshot":true,"update":"update"}}},"new_kernel":"try","reboot_by":"quick","on_repository_change":"continue","repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":301,"name":"guest301"}},"alertmanager":{"server":"http://192.0.2.9:9093","wait_for":["DiskFailing"]},"nodes":{"pve4":{"reboot_by":"quick","reboot":"always"}},"new_kernel_series_days":60}
 # swarm: ceph rebalances, link, every 1800 s; 0 % of the calls fail; away for 1 h after a snapshot; snapshots fail; restarts do damage; after a step: pause, ceph rebalances, client work, alert, version rejected; after a warning: alert, client work; after a pause: timer, repository moves; after a handover: pause, power cycle
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -683,14 +683,14 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid:
+    policy:
       "100": shutdown
       "200": shutdown
       "202": shutdown
       "400": shutdown
       "401": shutdown
       "602": shutdown
+      all: migrate
     patch:
       "200":
         name: guest200
@@ -738,12 +738,11 @@ config:
     server: http://192.0.2.9:9093
     wait_for:
       - DiskFailing
-  reboot_by_node:
-    pve4: quick
-  new_kernel_series_days: 60
   nodes:
     pve4:
+      reboot_by: quick
       reboot: always
+  new_kernel_series_days: 60
 chance:
   kinds:
     - ceph rebalances

@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages), pve2 (nothing pending), pve3 (7 packages, a kernel), pve4 (8 packages); proxroll on pve1
 # guests: vm 100 on pve1, vm 200 on pve2, ct 201 on pve2, ct 202 on pve2, vm 300 on pve3, vm 400 on pve4, ct 401 on pve4, ct 402 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"replica_age_minutes":180,"extra_moves":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{},"patch":{}},"new_kernel":"try","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":402,"name":"guest402"}},"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
+# config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":2,"replica_age_minutes":180,"extra_moves":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"migrate"},"patch":{}},"new_kernel":"try","clean_up":"autoremove","machines":{"backup":{"kind":"pbs","vmid":402,"name":"guest402"}},"hooks":{"guests":{"for":"guests","before":"/usr/local/sbin/before-guests","after":"/usr/local/sbin/after-guests"}}}
 # swarm: apt lock, clock, hang, kill, qdevice, storage, every 45 s; 0 % of the calls fail; away for 168 h after a snapshot; snapshots fail; after a step: ceph rebalances, client work, alert; after a pause: timer, repository moves; after a handover: kill
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -248,8 +248,8 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_vmid: {}
+    policy:
+      all: migrate
     patch: {}
   new_kernel: try
   clean_up: autoremove

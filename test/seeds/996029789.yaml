@@ -2,7 +2,7 @@
 # nodes: pve1 (nothing pending), pve2 (9 packages), pve3 (9 packages, a kernel); proxroll on pve2
 # guests: ct 100 on pve1 HA, vm 101 on pve1 HA, vm 200 on pve2 HA, vm 201 on pve2, ct 202 on pve2 HA deaf, vm 300 on pve3 stopped
 # quorum: {}
-# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":30,"extra_moves":2,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"block","type:vm":"migrate","type:ct":"migrate","pool:lab":"shutdown","tag:red":"migrate","tag:odd":"block"},"patch":{},"canaries":{"300":"guest300"}},"reboot_by":"quick","excluded_nodes":["pve1"],"deactivate_rebalance":true,"on_repository_change":"continue","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6","upgrade":"command","update":"update","checks":["tcp://:80"]},"backup":{"kind":"pbs","vmid":202,"name":"guest202"}},"attempts":{"refresh":4,"fetch":3,"guest":2,"upgrade":3,"reboot":4,"other":1},"timer":"approved-plans"}
+# config: {"drain":"auto","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":4,"replica_age_minutes":30,"extra_moves":2,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"all":"block","type:vm":"migrate","type:ct":"migrate","pool:lab":"shutdown","tag:red":"migrate","tag:odd":"block"},"patch":{},"canaries":{"300":"guest300"}},"reboot_by":"quick","nodes":{"pve1":{"patch":false}},"deactivate_rebalance":true,"on_repository_change":"continue","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6","upgrade":"command","update":"update","checks":["tcp://:80"]},"backup":{"kind":"pbs","vmid":202,"name":"guest202"}},"attempts":{"refresh":4,"fetch":3,"guest":2,"upgrade":3,"reboot":4,"other":1},"timer":"approved-plans"}
 # swarm: boots without guests, boots without storage, login, next boot, every 1800 s; 0 % of the calls fail; away for 168 h after a snapshot; after a step: client work, guest started, lists refreshed, version rejected; after a pause: timer; after a handover: pause
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
@@ -293,8 +293,9 @@ config:
     canaries:
       "300": guest300
   reboot_by: quick
-  excluded_nodes:
-    - pve1
+  nodes:
+    pve1:
+      patch: false
   deactivate_rebalance: true
   on_repository_change: continue
   repair_dpkg: always

@@ -2,7 +2,7 @@
 # nodes: pve1 (7 packages, a kernel), pve2 (8 packages), pve3 (nothing pending), pve4 (8 packages, a kernel); proxroll on pve2
 # guests: vm 100 on pve1, vm 101 on pve1, ct 200 on pve2, vm 201 on pve2 stopped, vm 202 on pve2, ct 300 on pve3, vm 301 on pve3 stopped, ct 400 on pve4
 # quorum: {}
-# config: {"drain":"always","reboot":"always","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_tag":{"odd":"shutdown"},"by_vmid":{"200":"shutdown","300":"shutdown"},"patch":{"200":{"name":"guest200","snapshot":"keep","update":"update"},"201":{"name":"guest201","snapshot":true,"update":"update"},"300":{"name":"guest300","snapshot":"keep","update":"update"}},"canaries":{"100":"guest100","400":"guest400"}},"reboot_by":"auto","kernel_errors":"warn","excluded_nodes":["pve2"],"repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":400,"name":"guest400"}},"nodes":{"pve3":{"reboot":"always","reboot_by":"soft"}},"timer":"approved-plans"}
+# config: {"drain":"always","reboot":"always","return_guests":true,"limits":{"moves_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"200":"shutdown","300":"shutdown","all":"migrate","tag:odd":"shutdown"},"patch":{"200":{"name":"guest200","snapshot":"keep","update":"update"},"201":{"name":"guest201","snapshot":true,"update":"update"},"300":{"name":"guest300","snapshot":"keep","update":"update"}},"canaries":{"100":"guest100","400":"guest400"}},"reboot_by":"auto","kernel_errors":"warn","nodes":{"pve2":{"patch":false},"pve3":{"reboot":"always","reboot_by":"soft"}},"repair_dpkg":"always","machines":{"backup":{"kind":"pbs","vmid":400,"name":"guest400"}},"timer":"approved-plans"}
 # started by an operator with the plan that was shown
 # swarm: disk full, guest deleted, guest moved, hang, login, next boot, no fast restart, person, torn, every 480 s; 2 % of the calls fail; snapshots fail; restarts do damage; after a step: ceph rebalances, client work, alert, manual shutdown; after a warning: client work
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -373,12 +373,11 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate
-    by_tag:
-      odd: shutdown
-    by_vmid:
+    policy:
       "200": shutdown
       "300": shutdown
+      all: migrate
+      tag:odd: shutdown
     patch:
       "200":
         name: guest200
@@ -397,8 +396,12 @@ config:
       "400": guest400
   reboot_by: auto
   kernel_errors: warn
-  excluded_nodes:
-    - pve2
+  nodes:
+    pve2:
+      patch: false
+    pve3:
+      reboot: always
+      reboot_by: soft
   repair_dpkg: always
   machines:
     backup:
@@ -406,10 +409,6 @@ config:
       kind: pbs
       vmid: 400
       name: guest400
-  nodes:
-    pve3:
-      reboot: always
-      reboot_by: soft
   timer: approved-plans
 do:
   - when: pve/pve1/rejoin done

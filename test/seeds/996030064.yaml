@@ -2,7 +2,7 @@
 # nodes: pve1 (11 packages, a kernel), pve2 (12 packages, a kernel), pve3 (nothing pending), pve4 (10 packages, a kernel); proxroll on pve1
 # guests: vm 100 on pve1, vm 101 on pve1, vm 102 on pve1, ct 300 on pve3 HA, vm 301 on pve3 stopped, ct 400 on pve4 HA, vm 401 on pve4, vm 402 on pve4
 # quorum: {"qdevice":{}}
-# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate-or-shutdown","by_vmid":{"100":"shutdown","101":"shutdown","102":"shutdown","300":"shutdown","401":"shutdown","402":"shutdown"},"patch":{},"by_tag":{}},"excluded_nodes":["pve3"],"deactivate_rebalance":true,"windows":["sun 05:00-05:35","sun 06:15-07:08","daily 08:00-03:00"],"time_zone":"Europe/Berlin","machines":{"files":{"kind":"omv","vmid":300,"name":"guest300"}},"new_kernel_series_days":60}
+# config: {"drain":"always","reboot":"when-needed","return_guests":true,"limits":{"moves_at_once":3},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"policy":{"100":"shutdown","101":"shutdown","102":"shutdown","300":"shutdown","401":"shutdown","402":"shutdown","all":"migrate-or-shutdown"},"patch":{}},"nodes":{"pve3":{"patch":false}},"deactivate_rebalance":true,"windows":["sun 05:00-05:35","sun 06:15-07:08","daily 08:00-03:00"],"time_zone":"Europe/Berlin","machines":{"files":{"kind":"omv","vmid":300,"name":"guest300"}},"new_kernel_series_days":60}
 # started by the timer, without an approval
 # swarm: ceph rebalances, flapping, no fast restart, torn, every 1800 s; 0 % of the calls fail; after a step: pause, power cycle, long backup, client work, alert; after a warning: pause, client work; after a pause: guest repository moves, version rejected; after a handover: cancel
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
@@ -290,18 +290,18 @@ config:
     reboot: 20
     rejoin: 10
   guests:
-    default: migrate-or-shutdown
-    by_vmid:
+    policy:
       "100": shutdown
       "101": shutdown
       "102": shutdown
       "300": shutdown
       "401": shutdown
       "402": shutdown
+      all: migrate-or-shutdown
     patch: {}
-    by_tag: {}
-  excluded_nodes:
-    - pve3
+  nodes:
+    pve3:
+      patch: false
   deactivate_rebalance: true
   windows:
     - sun 05:00-05:35

@@ -77,7 +77,7 @@ const withCeph: WorldSpec = { ...threeNodeWorld, ceph: { monitors: ['pve1', 'pve
 async function listIssuedCommands(): Promise<readonly Argv[]> {
   const all: Argv[] = [];
   for (const world of [...Object.values(presetWorlds), withCeph].filter(({ nodes }) => Object.keys(nodes).length > 0)) {
-    const { calls } = await simulateRun(world, 0, { guests: { default: 'migrate' } });
+    const { calls } = await simulateRun(world, 0, { guests: { policy: { all: 'migrate' } } });
     for (const { argv } of calls.flatMap(({ commands }) => commands)) {
       all.push(argv);
       const inside = argv.indexOf('--');

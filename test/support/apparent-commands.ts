@@ -1,4 +1,4 @@
-import { findCommandSpans } from '../../src/compat/find-commands.ts';
+import { findCommandSpans } from '../../src/upgrade/advice/find-commands.ts';
 import { isRichText, toTextParts } from '../../src/model/text/rich-text.ts';
 
 /** Lists what a reader would take for commands to run, judged by the words alone. */

@@ -26,9 +26,9 @@ const untouched = 'guests: { each: { running: true, interruptions: 0, at-home: t
 const faultFreeScenarios: Readonly<Record<string, string>> = {
   'settled-three-nodes': `intent: Three nodes must be patched\nworld: three-nodes\nexpect: { run: finished, nodes: { each: { ${patched} } }, ${untouched} }`,
   // pve5 has no updates, one guest cannot migrate and is configured to shut down, and containers migrate by restarting.
-  'settled-five-nodes': `intent: Five nodes with HA must be patched\nworld: five-nodes\nconfig: { guests: { by_vmid: { '111': shutdown } } }
+  'settled-five-nodes': `intent: Five nodes with HA must be patched\nworld: five-nodes\nconfig: { guests: { policy: { '111': shutdown } } }
 expect: { run: finished, nodes: { each: { packages-pending: 0, maintenance: false, up: true, member: true, whole: true } }, guests: { each: { running: true, at-home: true } } }`,
-  'settled-lone-node': `intent: A lone node must be patched\nworld: lone-node\nconfig: { guests: { default: shutdown } }
+  'settled-lone-node': `intent: A lone node must be patched\nworld: lone-node\nconfig: { guests: { policy: { all: shutdown } } }
 expect: { run: finished, nodes: { each: { packages-pending: 0, reboots: 1, up: true, whole: true } }, guests: { each: { running: true, interruptions: 1, at-home: true } } }`,
   'settled-two-nodes': `intent: Two nodes that need no majority must be patched\nworld: two-nodes\nquorum: { two-node: true }\nexpect: { run: finished, nodes: { each: { ${patched} } }, ${untouched} }`,
 };

@@ -1,15 +1,13 @@
 /**
- * `npm run freeze`: records what the version in package.json offers and stores, in `test/released/VERSION/`. That folder must already hold
+ * `npm run freeze`: records what the version in package.json stores, in `test/released/VERSION/`. That folder must already hold
  * a `config.yaml` that uses every kind of setting. Existing files are kept, because the fixtures of a release never change.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { listScenarioKeys } from '../compatibility/scenario-keys.ts';
 import { runConfigShow } from '../compatibility/config-show.ts';
 import { storeApproval } from '../builders/stored-approval.ts';
-import { probeWebRoutes, webRequests } from '../compatibility/web-routes.ts';
 import { readUnreleasedVersionOrExit } from './unreleased-version.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -23,12 +21,9 @@ const approvalScenarios = {
 };
 
 await freeze('config.json', async () => toJson(await runConfigShow(readFileSync(join(folder, 'config.yaml'), 'utf8'))));
-await freeze('offered.json', () => runScript('test/compatibility/public-interface.ts'));
 await freeze('state-folder.json', () => runScript('test/builders/paused-service.ts'));
 await freeze('household-state.json', () => runScript('test/builders/all-stages-service.ts'));
 await freeze('rollback-state.json', () => runScript('test/builders/rollback-service.ts'));
-await freeze('scenario-keys.json', () => toJson(listScenarioKeys()));
-await freeze('web-routes.json', async () => toJson(await probeWebRoutes(webRequests)));
 for (const [name, path] of Object.entries(approvalScenarios)) {
   const yaml = readFileSync(join(root, path), 'utf8');
   await freeze(`approvals/${name}.yaml`, () => yaml);

@@ -3,12 +3,12 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { withUpgradedState } from '../../src/upgrade/state-files.ts';
 import { createFileStateStore } from '../../src/adapters/files/file-store.ts';
 import { createHttpClient } from '../../src/adapters/network/http-client.ts';
 import { startWebServer } from '../../src/adapters/network/web-server.ts';
 import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import type { JournalEntry } from '../../src/model/run/event.ts';
-import { toStoredEvent } from '../../src/model/stored-names.ts';
 import { createWebUiRequestHandler } from '../../src/web/routes.ts';
 import type { WebUiResponse, WebUiRequest } from '../../src/web/http-messages.ts';
 import type { WebUiRootOnlyData, WebUiActionResult, WebUiActionRequest } from '../../src/web/page-actions.ts';
@@ -63,7 +63,7 @@ export interface Answering {
 export async function answering(entries: readonly JournalEntry[], options: Options = {}): Promise<Answering> {
   const { guests = defaultGuests } = options;
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-page-'));
-  const store = createFileStateStore(folder);
+  const store = withUpgradedState(createFileStateStore(folder));
   await writeRun(store, entries);
   const login = await startFakeProxmoxLogin({ accounts: options.accounts, guests, wrongTicketMs: 50 });
   const asked: WebUiActionRequest[] = [];
@@ -161,7 +161,7 @@ export async function writeRun(store: StateStore, entries: readonly JournalEntry
   let before = '';
   let text = '';
   for (const { v, seq, at, event } of entries) {
-    const line = JSON.stringify({ v, seq, at, before, event: toStoredEvent(event) });
+    const line = JSON.stringify({ v, seq, at, before, event });
     text += `${line}\n`;
     before = createHash('sha256').update(line).digest('hex').slice(0, 32);
   }

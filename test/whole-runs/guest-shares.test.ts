@@ -18,7 +18,7 @@ world: lone-node
 guests:
   111: { kind: lxc, name: media, on: pve1, storage: local, on-boot: ${startsAtBoot}, config: ${config}, inside: { pending: [], ${fstab('nofail')} } }
   112: { kind: lxc, name: nas, on: pve1, storage: local, on-boot: ${startsAtBoot}, config: ${nasConfig}, inside: { answers-after: 90s, services: [smbd.service] } }
-config: { guests: { default: shutdown, patch: { 111: { name: media } } } }
+config: { guests: { policy: { all: shutdown }, patch: { 111: { name: media } } } }
 do: [${faults}]
 expect: { run: finished, nodes: { pve1: { reboots: 1 } }, guests: { each: { running: true, interruptions: 1 } } }
 `);
@@ -62,7 +62,7 @@ world: lone-node
 trigger: timer
 due: [${due}]
 guests: { ${guests} }
-config: { deadlines: { drain: 20 }, guests: { default: ${policy}, patch: { ${guests.includes('111:') ? '111: { name: media }, ' : ''}112: { name: nas } } } }
+config: { deadlines: { drain: 20 }, guests: { policy: { all: ${policy} }, patch: { ${guests.includes('111:') ? '111: { name: media }, ' : ''}112: { name: nas } } } }
 do: [${faults}]
 expect: { run: finished, ${expected} }
 `);
@@ -298,7 +298,7 @@ test('a file server under guests.patch stops for its node after its writer has f
   await run(`
 world: lone-node
 guests: { 112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { pending: [], ${writer('for: 4m')} } } }
-config: { guests: { default: shutdown, patch: { 112: { name: nas } } } }
+config: { guests: { policy: { all: shutdown }, patch: { 112: { name: nas } } } }
 expect: { run: finished, nodes: { pve1: { reboots: 1 } } }
 `);
 });
@@ -309,7 +309,7 @@ world: lone-node
 storages: { usb: { type: dir, content: backup } }
 backup-jobs: [{ storage: usb, after: 62m }]
 guests: { 112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { pending: [], ${writer('for: 61m')} } } }
-config: { guests: { default: shutdown, patch: { 112: { name: nas } } } }
+config: { guests: { policy: { all: shutdown }, patch: { 112: { name: nas } } } }
 expect: { run: finished, nodes: { pve1: { reboots: 1 } } }
 `);
   assert.match(log, /backup to usb ends[^]*stop-guests: started/);

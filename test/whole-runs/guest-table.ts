@@ -165,7 +165,7 @@ const guestRows = guestCases.map(({ title, guest, world }): GuestTableRow => ({
   title,
   releases: [9, 8],
   simulate: (major, policy, notes) =>
-    simulateOutcome(buildWorld(major, guest, world ?? {}), { guests: { by_vmid: { '102': policy } } }, notes),
+    simulateOutcome(buildWorld(major, guest, world ?? {}), { guests: { policy: { '102': policy } } }, notes),
 }));
 
 const ruleRows = ruleCases.map(({ title, rules, guest, guests, only }): GuestTableRow => ({
@@ -173,7 +173,7 @@ const ruleRows = ruleCases.map(({ title, rules, guest, guests, only }): GuestTab
   releases: only === undefined ? [9, 8] : [only],
   simulate: (major, policy, notes) => {
     const world = buildWorld(major, { ha: { state: 'started' }, ...guest }, {}, guests);
-    return simulateOutcome({ ...world, ha: { rules } }, { guests: { default: policy } }, notes);
+    return simulateOutcome({ ...world, ha: { rules } }, { guests: { policy: { all: policy } } }, notes);
   },
 }));
 

@@ -11,7 +11,7 @@ world: three-nodes
 due: [pve2]
 guests:
 ${guests}
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 expect: { run: finished, guests: { each: { running: true } } }
 `);
   const starts = history.facts.flatMap(({ event, atMs }) =>
@@ -42,7 +42,7 @@ world: three-nodes
 due: [pve2]
 guests:
 ${refusing.map((vmid) => `  ${vmid}: { on: pve2, memory: 1GiB }`).join('\n')}
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 do:
 ${refusing.map((vmid) => `  - { when: start, guest: ${vmid}, does: ignores-shutdown }`).join('\n')}
 expect: { run: paused, guests: { each: { running: true, interruptions: 0 } } }

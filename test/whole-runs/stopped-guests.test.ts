@@ -12,7 +12,7 @@ due: [${node}]
 guests:
   110: { kind: lxc, name: old-dhcp, on: ${node}, storage: local, status: stopped }
   111: { name: old-nas, on: ${node}, storage: local, status: stopped }
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 do: [${faults.join(', ')}]
 expect: { ${expected} }
 `);
@@ -116,7 +116,7 @@ for (const [action, policy, onBoot] of [
 intent: A guest that its owner has just stopped must stay stopped
 world: lone-node
 guests: { 110: { kind: lxc, name: dhcp, on: pve1, storage: local, on-boot: ${onBoot}, inside: { pending: [] } } }
-config: { guests: { default: ${policy}, patch: { 110: { name: dhcp } } } }
+config: { guests: { policy: { all: ${policy} }, patch: { 110: { name: dhcp } } } }
 do: [{ when: pve/pve1/upgrade started, person: ${action}, guest: 110 }]
 expect: { run: finished, nodes: { pve1: { reboots: 1 } }, guests: { 110: { running: false, interruptions: 1 } } }
 `);

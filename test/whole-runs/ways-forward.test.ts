@@ -10,7 +10,6 @@ import { parseScenario, type Scenario, type ScenarioAction } from '../../sim/sce
 import { getProblemExplanationsByCode } from '../../src/cli/commands/explain.ts';
 import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
-import { fromStoredEvent } from '../../src/model/stored-names.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { waysForward, type AppliedAdvice } from './ways-forward.ts';
 
@@ -25,7 +24,7 @@ function loadScenario(source: AppliedAdvice['scenario']): Scenario {
 
 function readJournal({ disk }: SimulatedProgram): readonly RunEvent[] {
   const lines = [...disk.files].flatMap(([path, text]) => (path.endsWith('journal.jsonl') ? text.split('\n').slice(0, -1) : []));
-  return lines.map((line) => fromStoredEvent((JSON.parse(line) as { event: unknown }).event));
+  return lines.map((line) => (JSON.parse(line) as { event: RunEvent }).event);
 }
 
 /** Builds the program with the scenario's faults. What the scenario does after a pause is left out, because the test does that itself. */

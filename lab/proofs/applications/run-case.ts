@@ -107,7 +107,7 @@ async function patchGuest(testCase: ApplicationCase, guest: AttachedGuest, site:
     deadlines: { rejoin: rejoinMinutes },
     // A snapshot then stays only if the update is doubtful.
     keep_snapshot_days: 0,
-    guests: { default: 'shutdown', patch: { [vmid]: { name, snapshot: true, ...testCase.settings } } },
+    guests: { policy: { all: 'shutdown' }, patch: { [vmid]: { name, snapshot: true, ...testCase.settings } } },
   };
   const runImpatiently = () => runService(site, { ...config, deadlines: { ...config.deadlines, drain: 1 } });
   const transferProblems = testCase.meetsTransfer === true ? await runDuringTransfer(guest, runImpatiently) : [];

@@ -154,7 +154,7 @@ export async function verifyAptOutcome(
   return [
     createVerdict(
       `${situation}: it is ${asked}`,
-      decided === asked ? [] : [`${decided}: ${paused?.what ?? ''}; ${paused?.seen ?? ''}; ${result.log.slice(-600)}`],
+      decided === asked ? [] : [`${decided}: ${paused?.headline ?? ''}; ${paused?.evidence ?? ''}; ${result.log.slice(-600)}`],
     ),
     createVerdict(
       `${situation}: proxroll says ${wanted.says.source}`,

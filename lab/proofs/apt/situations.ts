@@ -70,7 +70,7 @@ export const aptSituations: readonly AptSituation[] = [
   {
     name: 'moved',
     title: 'a repository that changes while the run is paused',
-    judged: ['a repository moves while the run is paused', 'resumed with moved_packages: go-on'],
+    judged: ['a repository moves while the run is paused', 'resumed with on_repository_change: continue'],
     prove: verifyChangedRepository,
   },
   {
@@ -276,7 +276,7 @@ async function verifyChangedRepository(fixture: AptFixture): Promise<readonly Ve
     says: /run paused.*round6/,
     versions: {},
   });
-  await writeAptFixtureConfig(fixture, ['moved_packages: go-on']);
+  await writeAptFixtureConfig(fixture, ['on_repository_change: continue']);
   const after = await runServiceOnAptNode(fixture, 'proxroll resume');
   await writeAptFixtureConfig(fixture, []);
   return [
@@ -285,7 +285,7 @@ async function verifyChangedRepository(fixture: AptFixture): Promise<readonly Ve
       paused.status.paused?.code === 'asked' ? [] : [paused.status.phase],
     ),
     ...found,
-    ...(await verifyAptOutcome(fixture, 'resumed with moved_packages: go-on', after, {
+    ...(await verifyAptOutcome(fixture, 'resumed with on_repository_change: continue', after, {
       phase: 'finished',
       says: /updates differ from the plan; added/,
       versions: { 'qemu-server': version },

@@ -66,7 +66,7 @@ export async function proveCertificates(labRun: LabRun, { deb, suite, nodes }: L
 `;
   await writeFile(
     join(root, 'etc/proxroll/config.yaml'),
-    `${nodes === 1 ? 'guests: { default: shutdown }\n' : ''}machines:
+    `${nodes === 1 ? 'guests: { policy: { all: shutdown } }\n' : ''}machines:
   authority: { kind: linux, host: ${authority.address} }
   web: { kind: linux, host: ${web.address} }
 certificates:

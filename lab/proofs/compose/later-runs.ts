@@ -9,7 +9,9 @@ import type { DockerGuest } from './docker-guest.ts';
 
 /** @param guest - Its project `second` has had its first update. */
 export async function verifyLaterRuns(guest: DockerGuest, cluster: LabCluster): Promise<readonly Verdict[]> {
-  const config = { guests: { default: 'shutdown', patch: { unpulled: { update: 'recipe:docker-compose /opt/second', snapshot: false } } } };
+  const config = {
+    guests: { policy: { all: 'shutdown' }, patch: { unpulled: { update: 'recipe:docker-compose /opt/second', snapshot: false } } },
+  };
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), JSON.stringify(config));
   const run = async (): Promise<string> => {
     const { stdout, stderr } = await captureAsOperator(cluster, 'proxroll run --yes unpulled');

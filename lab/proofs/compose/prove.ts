@@ -63,7 +63,11 @@ export async function proveCompose(labRun: LabRun, { deb, only }: LabRequest): P
     return [vmid, { name, update, snapshot: true, checks }] as const;
   });
   // A container that keeps crashing is judged at the deadline, so that is shortened.
-  const config = { guests: { default: 'shutdown', patch: Object.fromEntries(patch) }, deadlines: { rejoin: 2 }, keep_snapshot_days: 0 };
+  const config = {
+    guests: { policy: { all: 'shutdown' }, patch: Object.fromEntries(patch) },
+    deadlines: { rejoin: 2 },
+    keep_snapshot_days: 0,
+  };
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), JSON.stringify(config));
 
   const { phase } = await runServiceToEnd(cluster);

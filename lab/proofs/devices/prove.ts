@@ -72,7 +72,7 @@ export async function proveDevices(labRun: LabRun, { deb, suite, nodes }: LabReq
   const named = Object.entries(site).map(([one, { name = '' }]) => `      '${one}': ${name}`);
   await writeFile(
     join(root, 'etc/proxroll/config.yaml'),
-    `${isSingleNode ? 'guests: { default: shutdown }\n' : ''}machines:
+    `${isSingleNode ? 'guests: { policy: { all: shutdown } }\n' : ''}machines:
   network:
     kind: unifi
     host: ${switchAddress}

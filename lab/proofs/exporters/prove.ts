@@ -58,7 +58,7 @@ export async function proveExporters(labRun: LabRun, { deb, suite, nodes }: LabR
 
   await installProxroll(cluster, { deb });
   const network = `${getMachineAddress('nas').replace(/\.\d+$/, '.0')}/24`;
-  const config = `guests: { default: shutdown }
+  const config = `guests: { policy: { all: shutdown } }
 machines:
   nas: { kind: linux, host: ${getMachineAddress('nas')} }
   monitor: { kind: linux, host: ${getMachineAddress('monitor')} }

@@ -72,8 +72,8 @@ async function verifyUpgrade({ cluster, plain }: Site): Promise<readonly Verdict
   const { findings, sequence } = await runJsonCheck(cluster, check);
   const steps = sequence.flatMap((plan) => plan.steps);
   const mistaken = await captureAsOperator(cluster, steps.find(({ command }) => command.includes('apt-get clean'))?.command ?? 'true');
-  for (const { where, command } of steps) {
-    if (where === 'pve1') {
+  for (const { node, command } of steps) {
+    if (node === 'pve1') {
       await runAsOperatorOrThrow(cluster, command);
       await waitForBoot(plain);
     } else console.log(`\nroot@plain:~# ${command}\n${(await plain.runScript(`set +e; ${command}`)).slice(-300)}`);

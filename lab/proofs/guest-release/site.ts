@@ -64,7 +64,7 @@ export async function createSite(labRun: LabRun, deb: string): Promise<Site> {
   await cluster.ssh.run(address, 'dpkg --force-unsafe-io --install /root/proxroll.deb');
   await writeFile(
     join(host.root, 'etc/proxroll/config.yaml'),
-    'guests: { default: shutdown, patch: { all: { snapshot: true } } }\nkeep_snapshot_days: 0\n',
+    'guests: { policy: { all: shutdown }, patch: { all: { snapshot: true } } }\nkeep_snapshot_days: 0\n',
   );
   return { cluster, apps, plain, mirror };
 }

@@ -100,15 +100,14 @@ export const guestKindsClusterSpec: Partial<WorldSpec> = {
 };
 
 export function buildConfigWithoutPolicies(): readonly string[] {
-  return ['guests:', '  by_tag:', `    ${blockingTag.tag}: ${blockingTag.policy}`];
+  return ['guests:', '  policy:', `    tag:${blockingTag.tag}: ${blockingTag.policy}`];
 }
 
 export function buildConfigWithPolicies(): readonly string[] {
   const named = labGuestKinds.flatMap(({ vmid, policy }) => (policy === undefined ? [] : [{ vmid, ...policy }]));
   return [
     ...buildConfigWithoutPolicies(),
-    ...named.flatMap(({ by, is }) => (by === 'vmid' ? [] : [`    ${by.slice('tag '.length)}: ${is}`])),
-    '  by_vmid:',
+    ...named.flatMap(({ by, is }) => (by === 'vmid' ? [] : [`    tag:${by.slice('tag '.length)}: ${is}`])),
     ...named.flatMap(({ by, is, vmid }) => (by === 'vmid' ? [`    ${vmid}: ${is}`] : [])),
   ];
 }

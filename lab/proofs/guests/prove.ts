@@ -27,7 +27,6 @@ import { guestOutcomes, type GuestOutcomeRow } from './outcomes.ts';
 import { listDeviationsFromPlan, observeGuests, describeObservedGuest, type PlannedEvacuation } from './observations.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
-import { commandOutputLayout, fromStored } from '../../../src/model/stored-names.ts';
 import type { LabRun } from '../../isolation/lab-run.ts';
 import type { Suite } from '../../suite.ts';
 import type { Verdict } from '../../verification/verdict.ts';
@@ -126,7 +125,7 @@ async function writeConfig(cluster: LabCluster, lines: readonly string[]): Promi
 async function readGuestBlockers(cluster: LabCluster): Promise<ReadonlyMap<number, string>> {
   await runAsOperator(cluster, 'proxroll check');
   const { stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll check --json', 60_000);
-  const { findings } = fromStored(JSON.parse(stdout), commandOutputLayout) as { readonly findings: readonly Finding[] };
+  const { findings } = JSON.parse(stdout) as { readonly findings: readonly Finding[] };
   const blockers = findings.filter(({ severity }) => severity === 'blocker' || severity === 'unknown');
   return new Map(
     labGuestKinds.flatMap(({ vmid }) => {

@@ -74,7 +74,7 @@ async function upgradeNode(fixture: ClusterFixture, { node, steps }: NodeUpgrade
 }
 
 /** @throws Error if the command fails. */
-async function runStep(cluster: LabCluster, { where, command }: UpgradeStep): Promise<void> {
+async function runStep(cluster: LabCluster, { node: where, command }: UpgradeStep): Promise<void> {
   const bootsBefore = cluster.record.boots(where).length;
   const { exitCode } = await captureAsOperator(cluster, command, where);
   const isReboot = /\breboot$/.test(command);

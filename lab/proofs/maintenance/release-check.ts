@@ -8,7 +8,7 @@ import { pve8to9CutShortFile } from './release-cluster.ts';
 
 const checkCommand = 'proxroll check --release 9';
 
-const stepSchema = z.object({ where: z.string(), description: z.string(), command: z.string() });
+const stepSchema = z.object({ node: z.string(), description: z.string(), command: z.string() });
 const nodeUpgradeSchema = z.object({ node: z.string(), steps: z.array(stepSchema) });
 const findingSchema = z.object({ check: z.string(), severity: z.string(), headline: z.string(), evidence: z.string(), advice: z.string() });
 const resultSchema = z.object({ blocked: z.boolean(), findings: z.array(findingSchema), sequence: z.array(nodeUpgradeSchema) });

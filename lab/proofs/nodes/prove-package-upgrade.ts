@@ -53,7 +53,11 @@ export async function provePackageUpgrade(labRun: LabRun, { deb, suite, previous
   const current = await chooseNewerPackage(cluster, deb, previousDeb);
   verdicts.push(...(await verifyUpgradeKeepsState(cluster, current)), await verifyTimerScheduled(cluster, nextStart, 'the upgrade'));
   // The page is verified before the timer's run, because the reboot of pve1 would repeat the set-up of the page's socket.
-  verdicts.push(...(await verifyPausedRunFinishes(cluster, current)), await verifyPageShowsInventory(cluster));
+  verdicts.push(
+    ...(await verifyPausedRunFinishes(cluster, current)),
+    await verifyPageShowsInventory(cluster),
+    await verifyConfigConverted(cluster),
+  );
   verdicts.push(await verifyTimerUsesApproval(cluster, current), await verifyTimerScheduled(cluster, nextStart, 'its run and the reboot'));
   const { phase } = await readProxrollStatus(cluster);
   const fixture = { cluster, world, beganMs, carrier: cluster.node('pve1') };
@@ -78,10 +82,11 @@ export async function provePackageUpgrade(labRun: LabRun, { deb, suite, previous
 /** Turns on the timer and the page, rejects a version, pauses a run while pve3 is drained, and approves the plan for pve1. */
 async function usePreviousRelease(cluster: LabCluster, dailyTime: string): Promise<readonly Verdict[]> {
   const ownNode = cluster.node('pve1');
-  const config = `schedule: daily ${dailyTime}\ntime_zone: UTC\ntimer: approved-plans\nexcluded_nodes: [pve2]\n`;
-  await writeFile(join(ownNode.host.root, 'etc/proxroll/config.yaml'), config);
+  const config = `schedule: daily ${dailyTime}\ntime_zone: UTC\ntimer: approved-plans\nexcluded_nodes: [pve2] # in repair\n`;
+  await writeFile(join(ownNode.host.root, 'etc/proxroll/site.yaml'), config, { mode: 0o640 });
+  await runAsOperatorOrThrow(cluster, 'ln -sf site.yaml /etc/proxroll/config.yaml');
   await installFakePvedaemon(cluster, ownNode.host.root);
-  await runAsOperatorOrThrow(cluster, 'systemctl enable --now proxroll.timer && proxroll page on');
+  await runAsOperatorOrThrow(cluster, 'systemctl enable --now proxroll.timer && proxroll web on');
   await runAsOperatorOrThrow(cluster, `proxroll reject ${rejectedUpdate.name} ${rejectedUpdate.version} --reason '${rejectionReason}'`);
   // While pve3 is on hold, the plan is the one that will remain once pve3 has been patched.
   await runAsOperatorOrThrow(cluster, 'proxroll hold pve3');
@@ -95,11 +100,11 @@ async function usePreviousRelease(cluster: LabCluster, dailyTime: string): Promi
   await waitForServiceEnd(cluster);
   // The previous release deletes an approval when a confirmed run starts, so the approval is given afterwards.
   await runAsOperatorOrThrow(cluster, `proxroll approve ${digest}`);
-  const { phase, paused, loans } = await readProxrollStatus(cluster);
+  const { phase, paused, temporaryChanges } = await readProxrollStatus(cluster);
   return [
     createVerdict('the previous release paused with temporary changes in place', [
       ...(paused?.code === 'asked' ? [] : [`it is ${phase} ${paused?.code ?? ''}`]),
-      ...(loans.length > 0 ? [] : ['there are none']),
+      ...(temporaryChanges.length > 0 ? [] : ['there are none']),
     ]),
     createVerdict('the page of the previous release offers to resume', findMissingText(await openPage(cluster, '/'), /id="do-resume"/)),
   ];
@@ -108,9 +113,9 @@ async function usePreviousRelease(cluster: LabCluster, dailyTime: string): Promi
 async function verifyUpgradeKeepsState(cluster: LabCluster, { deb }: NewerPackage): Promise<readonly Verdict[]> {
   const { name, address, host } = cluster.node('pve1');
   const readState = async () => {
-    const { phase, run: runId, loans } = await readProxrollStatus(cluster);
+    const { phase, run: runId, temporaryChanges } = await readProxrollStatus(cluster);
     const approval = await readFile(join(host.root, 'var/lib/proxroll/approved.json'), 'utf8');
-    return JSON.stringify({ phase, runId, temporaryChanges: loans.map(({ kind }) => kind), approval });
+    return JSON.stringify({ phase, runId, temporaryChanges: temporaryChanges.map(({ kind }) => kind), approval });
   };
   const readPagePid = async () => (await cluster.ssh.run(address, 'systemctl show --property=MainPID --value proxroll-page')).trim();
   const [before, oldPagePid] = [await readState(), await readPagePid()];
@@ -133,6 +138,17 @@ async function verifyUpgradeKeepsState(cluster: LabCluster, { deb }: NewerPackag
     ),
     createVerdict('an account that Proxmox VE rejects sees nothing', refused.match(/pve[23]|id="do-/g) ?? []),
   ];
+}
+
+async function verifyConfigConverted(cluster: LabCluster): Promise<Verdict> {
+  const { stdout } = await captureAsOperator(
+    cluster,
+    'cd /etc/proxroll; readlink config.yaml; stat -c %a site.yaml; cat config.yaml /var/lib/proxroll/before-upgrade/config.yaml',
+  );
+  return createVerdict(
+    'the run has converted the configuration, and kept its link, mode, comment and original',
+    findMissingText(stdout, /^site\.yaml\n640\nschedules: [^]*\nnodes: \{ pve2: \{ patch: false \} \} # in repair\n[^]*\nexcluded_nodes: /),
+  );
 }
 
 /** @param nextStart The expected time in UTC, such as `2026-01-31 16:30`. */

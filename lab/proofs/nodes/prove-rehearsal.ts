@@ -37,10 +37,10 @@ export async function proveRehearsal(labRun: LabRun, { suite, nodes, ...plan }: 
 
 const reportSchema = z.object({
   end: z.object({ kind: z.string(), code: z.string().optional() }),
-  broken: z.array(z.string()),
-  turns: z.array(z.object({ node: z.string() })),
+  violatedInvariants: z.array(z.string()),
+  turns: z.array(z.object({ machine: z.string() })),
   margins: z.array(z.object({ node: z.string(), votes: z.unknown().optional(), memory: z.unknown().optional() })),
-  singleFaults: z.object({ outcomes: z.array(z.object({ broken: z.array(z.string()) })) }).optional(),
+  singleFaults: z.object({ outcomes: z.array(z.object({ violatedInvariants: z.array(z.string()) })) }).optional(),
 });
 
 /** The scenario is saved where any user can read it, because a replay must need nothing but this file. */
@@ -56,8 +56,8 @@ export async function verifyRehearsals(cluster: LabCluster, world: World): Promi
   const everyFault = await readRehearsalReport(cluster, 'proxroll rehearse --every-single-fault --json');
   const after = await captureHostState(cluster, world);
   const names = cluster.nodes.map(({ name }) => name);
-  const order = report.turns.map(({ node }) => node);
-  const lost = everyFault.singleFaults?.outcomes.flatMap(({ broken }) => broken) ?? ['there is no table'];
+  const order = report.turns.map(({ machine }) => machine);
+  const lost = everyFault.singleFaults?.outcomes.flatMap(({ violatedInvariants }) => violatedInvariants) ?? ['there is no table'];
   return {
     order,
     verdicts: [

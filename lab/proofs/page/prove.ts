@@ -27,7 +27,10 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   await installProxroll(cluster, { deb });
   await publishUpgrade(cluster);
   const { root } = cluster.node('pve1').host;
-  await writeFile(join(root, 'etc/proxroll/config.yaml'), `timer: approved-plans\n${nodes === 1 ? 'guests: { default: shutdown }\n' : ''}`);
+  await writeFile(
+    join(root, 'etc/proxroll/config.yaml'),
+    `timer: approved-plans\n${nodes === 1 ? 'guests: { policy: { all: shutdown } }\n' : ''}`,
+  );
   await installFakePvedaemon(cluster, root);
   await runAsOperatorOrThrow(cluster, 'systemctl start proxroll.timer && proxroll web on');
   const sandboxAccess = joinLines((await captureAsOperator(cluster, sandboxProbeScript)).stdout);

@@ -39,7 +39,7 @@ const patch = {
   wiki: { update: 'test -e /root/repaired' },
   notes: { snapshot: 'if-possible', backup: 'usb' },
 };
-const config = { guests: { default: 'shutdown', patch }, keep_snapshot_days: 0 };
+const config = { guests: { policy: { all: 'shutdown' }, patch }, keep_snapshot_days: 0 };
 
 export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`five nights with a broken repository and a failing command, ${suite}`);

@@ -43,7 +43,7 @@ const patch = {
   notes: { snapshot: 'if-possible', backup: 'usb', update: 'while [ -e /root/wait ]; do touch /root/waiting; sleep 1; done' },
 };
 // A service that stays down is given until this deadline.
-const config = { guests: { default: 'shutdown', patch }, deadlines: { rejoin: 2 }, keep_snapshot_days: 0 };
+const config = { guests: { policy: { all: 'shutdown' }, patch }, deadlines: { rejoin: 2 }, keep_snapshot_days: 0 };
 
 export async function proveProblemsUpgrade(labRun: LabRun, { deb, suite, previous }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`an upgrade from the previous release with open problems, kept copies and a paused run, ${suite}`);

@@ -60,7 +60,7 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRe
   });
   for (const [vmid, { spec }] of misbehaving) patch.push(`    ${vmid}: { name: ${spec.name ?? ''}, snapshot: false }\n`);
   // A service that is down without a crash is awaited for the whole deadline.
-  const config = `guests:\n  default: ${isSingleNode ? 'shutdown' : 'migrate'}\n  patch:\n${patch.join('')}deadlines: { rejoin: 6 }\nkeep_snapshot_days: 0\n`;
+  const config = `guests:\n  policy: { all: ${isSingleNode ? 'shutdown' : 'migrate'} }\n  patch:\n${patch.join('')}deadlines: { rejoin: 6 }\nkeep_snapshot_days: 0\n`;
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
   for (const [vmid, { overSsh }] of selectedCases) if (overSsh === true) await grantGuestSshAccess(cluster, getSystem(vmid));
   const ownNode = cluster.node('pve1').host.root;

@@ -42,7 +42,7 @@ export async function proveSlowServices(labRun: LabRun, { deb, suite }: LabReque
   const patch = cases.map(
     ({ vmid, name, update, reboot }) => [vmid, { name, update, reboot, snapshot: true, checks: [`http://:${shopPort}/`] }] as const,
   );
-  const config = { guests: { default: 'shutdown', patch: Object.fromEntries(patch) }, keep_snapshot_days: 0 };
+  const config = { guests: { policy: { all: 'shutdown' }, patch: Object.fromEntries(patch) }, keep_snapshot_days: 0 };
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), JSON.stringify(config));
 
   await runAsOperatorOrThrow(

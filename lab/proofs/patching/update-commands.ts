@@ -78,7 +78,11 @@ export async function proveUpdateCommands(labRun: LabRun, { deb, suite }: LabReq
   const patch = entries.map(
     ([vmid, { spec, update, snapshot }]) => [vmid, { name: spec.name, update, snapshot, checks: [`http://:${shopPort}/`] }] as const,
   );
-  const config = { guests: { default: 'shutdown', patch: Object.fromEntries(patch) }, deadlines: { update: 1 }, keep_snapshot_days: 0 };
+  const config = {
+    guests: { policy: { all: 'shutdown' }, patch: Object.fromEntries(patch) },
+    deadlines: { update: 1 },
+    keep_snapshot_days: 0,
+  };
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), JSON.stringify(config));
 
   await runAsOperator(cluster, 'proxroll check; proxroll run --stage guests --dry-run; proxroll rehearse');

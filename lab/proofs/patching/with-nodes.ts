@@ -57,7 +57,7 @@ const brokenGuest: LabGuest = {
 /** A guest that may be rolled back automatically gets a restart of its own. With `keep`, it shares the restart of its node. */
 const healthyGuestsConfig = `keep_snapshot_days: 0
 guests:
-  by_vmid: { 130: shutdown }
+  policy: { 130: shutdown }
   patch:
     110: { name: dns1, snapshot: false, checks: ['http://:${shopPort}/'] }
     120: { name: web, snapshot: true, checks: ['http://:${shopPort}/'] }
@@ -109,7 +109,7 @@ export async function proveHandover(labRun: LabRun, { deb, suite, previous }: La
   return verifyRun(setup, phase, [
     createVerdict('the previous release paused with temporary changes in place', [
       ...(paused.paused?.code === 'asked' ? [] : [`it is ${paused.phase} ${paused.paused?.code ?? ''}`]),
-      ...(paused.loans.length > 0 ? [] : ['there are none']),
+      ...(paused.temporaryChanges.length > 0 ? [] : ['there are none']),
     ]),
     createVerdict(
       'the previous release paused between the upgrade and the restart of a guest',

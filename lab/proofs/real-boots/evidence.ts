@@ -38,7 +38,10 @@ export function findUnexpectedBoots(boots: readonly RecordedBoot[], expected: re
 }
 
 /** These verdicts must hold after each run. */
-export async function verifyRunEnd({ host, world }: EmulatedNode, { phase, paused, loans }: ReportedStatus): Promise<readonly Verdict[]> {
+export async function verifyRunEnd(
+  { host, world }: EmulatedNode,
+  { phase, paused, temporaryChanges }: ReportedStatus,
+): Promise<readonly Verdict[]> {
   const installed = (await host.run(['dpkg-query', '-W', '-f=${Package} ${Version} ${db:Status-Status}\\n'])).split('\n');
   const stubs = listProxmoxPackages('trixie', 'v2');
   const audit = await host.try(['dpkg', '--audit']);
@@ -46,7 +49,7 @@ export async function verifyRunEnd({ host, world }: EmulatedNode, { phase, pause
   const failedUnits = await host.run(['systemctl', 'list-units', '--failed', '--no-legend', '--plain']);
   const listLines = (text: string) => text.match(/\S.*/g) ?? [];
   return [
-    createVerdict('the run has finished', phase === 'finished' ? [] : [`it is ${phase}: ${paused?.what ?? ''}`]),
+    createVerdict('the run has finished', phase === 'finished' ? [] : [`it is ${phase}: ${paused?.headline ?? ''}`]),
     createVerdict(
       'every package of the new release is installed',
       stubs.map(({ name, version }) => `${name} ${version} installed`).filter((line) => !installed.includes(line)),
@@ -57,7 +60,7 @@ export async function verifyRunEnd({ host, world }: EmulatedNode, { phase, pause
     ),
     createVerdict('every guest runs, and no temporary change is left', [
       ...world.guests.on('pve1').flatMap(({ title, status }) => (status === 'running' ? [] : [`${title} is ${status}`])),
-      ...loans.map(({ what }) => what),
+      ...temporaryChanges.map(({ description }) => description),
     ]),
     createVerdict('no unit has failed', listLines(failedUnits)),
   ];

@@ -20,7 +20,7 @@ export async function installProxroll(node: EmulatedNode, deb: string): Promise<
   await waitUntilIdle(node);
   await node.host.writeFile('/root/proxroll.deb', await readFile(deb));
   await runAsOperator(node, 'dpkg', '--install', '/root/proxroll.deb');
-  await node.host.writeFile('/etc/proxroll/config.yaml', 'guests:\n  default: shutdown\n');
+  await node.host.writeFile('/etc/proxroll/config.yaml', 'guests:\n  policy: { all: shutdown }\n');
   await node.host.run(['sync']);
 }
 

@@ -103,7 +103,7 @@ async function cutPowerDuringUpgrade(node: EmulatedNode): Promise<readonly Verdi
     createVerdict("the cut leaves the kernel's package half installed", isKernelUnfinished ? [] : [`dpkg had [${unfinished.join(', ')}]`]),
     createVerdict(
       'the run resumes by itself, and pauses to report the reboot',
-      findMissingText(paused?.what ?? `it is ${phase}`, /^pve1 rebooted before its upgrade finished$/),
+      findMissingText(paused?.headline ?? `it is ${phase}`, /^pve1 rebooted before its upgrade finished$/),
     ),
     createVerdict('after `proxroll resume` alone, GRUB starts the new kernel', findUnexpectedBoots(boots, ['v1', 'v1', 'v2'])),
     ...(await verifyRunEnd(node, status)),

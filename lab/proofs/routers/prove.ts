@@ -99,7 +99,7 @@ function waitForVotes(cluster: LabCluster, votes: 2 | 3): Promise<number> {
 }
 
 function setRouterPolicy(cluster: LabCluster, policy: string): Promise<void> {
-  const config = `excluded_nodes: [pve1]\nguests: { by_vmid: { ${router}: ${policy} } }\n`;
+  const config = `nodes: { pve1: { patch: false } }\nguests: { policy: { ${router}: ${policy} } }\n`;
   return writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
 }
 
@@ -152,7 +152,7 @@ async function verifyHiddenRouter(cluster: LabCluster, world: World): Promise<re
     ),
     createVerdict(
       'behind another router, the run pauses and names the guest',
-      findMissingText(`${phase} ${paused?.seen ?? ''}`, /^paused .*vm 101/),
+      findMissingText(`${phase} ${paused?.evidence ?? ''}`, /^paused .*vm 101/),
     ),
     createVerdict('the node was not rebooted', cluster.record.boots('pve2').length === 1 ? [] : ['it was']),
     createVerdict('the guest runs again', world.guest(router).up ? [] : ['it is stopped']),

@@ -1,7 +1,7 @@
 /**
  * The `calendar` proof takes one node through the next year under the real systemd.
  *
- * A preloaded library moves the node's clock. The year has an upgrade with a queued start and an approval, a downgrade, a run that waits
+ * A preloaded library moves the node's clock. The year has an upgrade with a queued start and an approval, a run that waits
  * for its window, Vancouver in winter, a cancellation, both changes of daylight saving time, and a typo.
  */
 import type { LabRequest } from '../../cli/request.ts';
@@ -44,18 +44,10 @@ export async function proveCalendar(labRun: LabRun, { deb, suite, previous }: La
   };
   try {
     await verifyUpgrade(node, newer.deb, expect);
-    await verifyDowngrade(node, previousDeb, expect);
-    await node.install(newer.deb);
     await verifyOverrun(node, expect);
     await verifyVancouver(node, expect);
     await verifyDaylightSaving(node, expect);
     await verifyTypo(node, expect);
-    await node.install(previousDeb);
-    expect(
-      'the previous release reads an ended run',
-      await node.type('proxroll status --verbose'),
-      /run \S+ of pve1: nothing was patched .* schedule late /,
-    );
   } finally {
     await node.type('journalctl -u "proxroll*" --no-pager --output=cat');
     printSection('obligations', formatVerdicts(verdicts));
@@ -82,13 +74,6 @@ async function verifyUpgrade(node: CalendarNode, deb: string, expect: Expect): P
     await node.takeRunEvents(),
     /^light began, light paused, light resumed, light finished, monthly began, monthly paused$/,
   );
-}
-
-/** The previous release refuses an unfinished run only if the journal's version has been raised since, and the downgrade must say so. */
-async function verifyDowngrade(node: CalendarNode, previousDeb: string, expect: Expect): Promise<void> {
-  if (/is not finished, and release \S+ will refuse it/.test(await node.install(previousDeb)))
-    expect('the previous release refuses the run that a downgrade warns of', await node.type('proxroll resume --now'), /has version \d/);
-  else expect('the previous release reads the run that no downgrade warns of', await node.type('proxroll status'), /next window, on Sun/);
 }
 
 async function verifyOverrun(node: CalendarNode, expect: Expect): Promise<void> {

@@ -20,7 +20,7 @@ import type { ReportedPause } from '../../operator/resume.ts';
 import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
 /** Only pve3 is patched, to keep the run as short as possible. */
-const goodConfig = ['excluded_nodes: [pve1, pve2]'];
+const goodConfig = ['nodes: { pve1: { patch: false }, pve2: { patch: false } }'];
 
 /** The postinst script of this package is made to fail. */
 const failingPackage = 'pve-container';
@@ -46,7 +46,7 @@ export async function proveBadInput(plan: FaultProofOptions): Promise<readonly V
 
 async function verifyInvalidConfig(fixture: ClusterFixture): Promise<readonly Verdict[]> {
   const { cluster } = fixture;
-  await writeProxrollConfig(fixture, ['excluded_nodes: [10.99.0.12]', 'drian: auto', 'deadlines:', '  reboot: soon']);
+  await writeProxrollConfig(fixture, ['lead_node: 10.99.0.12', 'drian: auto', 'deadlines:', '  reboot: soon']);
   const checked = await captureAsOperator(cluster, 'proxroll config check');
   await runAsOperator(cluster, 'systemctl start proxroll.service');
   const status = await waitForServiceExitCode(fixture);

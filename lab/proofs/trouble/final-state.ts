@@ -47,7 +47,7 @@ export async function verifyFinalState(
     createVerdict('the run ended as finished', ending.phase === 'finished' ? [] : [`it is ${ending.phase}`]),
     createVerdict(
       'every pause stated its reason and what to do',
-      ending.pauses.filter(({ code, next }) => !isPauseCode(code) || next === '').map(({ code, what }) => `${code}: ${what}`),
+      ending.pauses.filter(({ code, advice }) => !isPauseCode(code) || advice === '').map(({ code, headline }) => `${code}: ${headline}`),
     ),
     createVerdict('every package of the new release is on every node to be patched', findWrongVersions(patchedEvidence)),
     createVerdict(

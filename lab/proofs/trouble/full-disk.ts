@@ -22,7 +22,7 @@ const fillDiskScript = `cat /dev/zero >${folder}/ballast 2>/dev/null || true`;
 const latestJournalPath = `$(ls -t ${folder}/runs/*/journal.jsonl | head -n 1)`;
 
 export async function proveFullDisk(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const fixture = await createClusterFixture(plan, { config: ['excluded_nodes: [pve1]'] });
+  const fixture = await createClusterFixture(plan, { config: ['nodes: { pve1: { patch: false } }'] });
   const { cluster } = fixture;
   await runAsOperatorOrThrow(cluster, `mkdir -p -m 0700 ${folder} && mount -t tmpfs -o size=2M,mode=0700 tmpfs ${folder}`);
   const startedMs = Date.now();
@@ -72,7 +72,7 @@ async function verifyStartOnFullDisk(fixture: ClusterFixture): Promise<readonly 
     createVerdict('with a full disk a start is refused with exit code 3', output.exitCode === '3' ? [] : [`exit code ${output.exitCode}`]),
     createVerdict('it says that the disk is full and what to do', findMissingDiskAdvice(output.log)),
     createVerdict(
-      'after the refusal, proxroll status, history verify and loans still work',
+      'after the refusal, proxroll status, history verify and changes still work',
       status.exitCode === 0 ? [] : [`${status.stdout}${status.stderr}`],
     ),
     createVerdict('the next start succeeds after space is freed', later.exitCode === '0' ? [] : [later.log]),

@@ -27,7 +27,13 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
   const { cluster, carrier, world } = fixture;
   const receivers = await startNotificationReceivers();
   await receivers.install(carrier.host);
-  await writeProxrollConfig(fixture, ['excluded_nodes: [pve2, pve3]', 'deadlines:', '  reboot: 1', '  rejoin: 1', ...receivers.config]);
+  await writeProxrollConfig(fixture, [
+    'nodes: { pve2: { patch: false }, pve3: { patch: false } }',
+    'deadlines:',
+    '  reboot: 1',
+    '  rejoin: 1',
+    ...receivers.config,
+  ]);
   await runOnOwnNode(fixture, 'systemctl daemon-reload');
   const processes = watchProcesses();
   const startedMs = Date.now();

@@ -36,7 +36,7 @@ export async function proveNeverReturns(plan: FaultProofOptions): Promise<readon
     ),
     createVerdict(
       'it names the node and what to do',
-      paused !== undefined && /pve2/.test(paused.what) && paused.next !== '' ? [] : [paused?.what ?? ''],
+      paused !== undefined && /pve2/.test(paused.headline) && paused.advice !== '' ? [] : [paused?.headline ?? ''],
     ),
     createVerdict(
       'the others kept quorum',

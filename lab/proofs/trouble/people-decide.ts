@@ -46,7 +46,7 @@ export async function provePeopleDecide(plan: FaultProofOptions): Promise<readon
   const between = [
     createVerdict('pause --after-node: the first node is finished, and no other node is started', [
       ...(paused.phase === 'paused' && paused.paused?.code === 'asked' ? [] : [`it is ${paused.phase} ${paused.paused?.code ?? ''}`]),
-      ...(paused.nodes.map(({ status }) => status).join(' ') === 'done waiting waiting' ? [] : [JSON.stringify(paused.nodes)]),
+      ...(paused.nodes.map(({ outcome }) => outcome).join(' ') === 'done waiting waiting' ? [] : [JSON.stringify(paused.nodes)]),
     ]),
     createVerdict('pause --after-node: every guest is on its original node', away),
     ...(await verifyTemporaryChangesReverted(cluster)),

@@ -44,7 +44,7 @@ export async function proveTwoAgents(plan: FaultProofOptions): Promise<readonly 
   const agents = [fixture.cluster.node('pve1'), fixture.cluster.node('pve2')];
   await installPackage(fixture.cluster, plan.deb, 'pve2');
   // Only the last round has upgrades to install, and only on pve3, which does not run proxroll.
-  for (const { name } of agents) await writeProxrollConfig(fixture, ['excluded_nodes: [pve1, pve2]'], name);
+  for (const { name } of agents) await writeProxrollConfig(fixture, ['nodes: { pve1: { patch: false }, pve2: { patch: false } }'], name);
   const done: Round[] = [];
   for (let number = 1; number <= rounds; number++) {
     const work = number === rounds;

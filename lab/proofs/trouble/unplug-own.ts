@@ -110,9 +110,9 @@ async function resumeUntilEvent(
     passed = seq + 1;
     const paused: ReportedPause = {
       code: event.code,
-      what: event.headline,
-      seen: event.evidence,
-      next: String(event.advice),
+      headline: event.headline,
+      evidence: event.evidence,
+      advice: String(event.advice),
       step: event.step,
     };
     pauses.push(paused);

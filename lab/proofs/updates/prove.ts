@@ -34,7 +34,7 @@ export async function proveUpdates(labRun: LabRun, { deb, suite }: LabRequest): 
   await cluster.repository.addToDebian(await listApplicationPackages('1.0-2'));
   const { root } = cluster.node('pve1').host;
   const configure = (reboot: string) =>
-    writeFile(join(root, 'etc/proxroll/config.yaml'), `upgrade: security\nexcluded_nodes: [pve3]\nreboot: ${reboot}\n`);
+    writeFile(join(root, 'etc/proxroll/config.yaml'), `upgrade: security\nnodes: { pve3: { patch: false } }\nreboot: ${reboot}\n`);
   await configure('never');
   await installFakePvedaemon(cluster, root);
   await runAsOperatorOrThrow(cluster, 'proxroll hold pve2 && proxroll web on');

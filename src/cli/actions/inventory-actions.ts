@@ -32,7 +32,7 @@ import { isRecent } from '../../model/inventory/status.ts';
 import { deleteSaves } from '../../inventory/saves/delete-saves.ts';
 import { listExistingSaves } from '../../inventory/saves/list-saves.ts';
 import { reviewSaves } from '../../inventory/saves/review-saves.ts';
-import { upgradeEarlierBackups } from '../../inventory/earlier-backups.ts';
+import { upgradeEarlierBackups } from '../../upgrade/earlier-backups.ts';
 
 /** After a boot, the refresh that was missed has this long to catch up. */
 const bootGraceMs = 2 * 3_600_000;

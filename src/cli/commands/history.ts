@@ -17,7 +17,6 @@ import { hasJsonOption } from '../options/options.ts';
 import type { CliSession } from '../session.ts';
 import { readServiceActivity, reportServiceActivity } from '../service/service-activity.ts';
 import { formatFullRunLog } from '../../logging/run-log.ts';
-import { getStoredEventType } from '../../model/stored-names.ts';
 import { markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import {
   guestHistoryOutput,
@@ -241,7 +240,7 @@ async function showRun(session: CliSession, run: string, json: boolean): Promise
   if (json)
     session.printJson(
       journalOutput,
-      entries.map(({ clock, event, ...entry }) => ({ ...entry, event: { name: event.type, ...event, type: getStoredEventType(event) } })),
+      entries.map(({ clock: _clock, ...entry }) => entry),
     );
   else session.print(formatFullRunLog(entries, session.globals.debug));
 }

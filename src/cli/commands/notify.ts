@@ -1,6 +1,4 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
-import { defaultReceivers } from '../../config/sections/receivers.ts';
 import { buildTestNotification } from '../../notifications/run-messages.ts';
 import { deliverByName } from '../actions/notifications/loaded-receivers.ts';
 import { announceNextRuns } from '../announce-runs.ts';
@@ -25,12 +23,9 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
     .action((requested: readonly string[], { json }: { json?: true }) => testReceivers(session, requested, json));
 }
 
-export async function testReceivers(session: CliSession, requested: readonly string[] = [], json = false): Promise<void> {
+export async function testReceivers(session: CliSession, names: readonly string[] = [], json = false): Promise<void> {
   const config = await session.config();
   const known = Object.keys(config.receivers);
-  // Version 0.3.0 had a second default receiver, `root-reboots`, whose mails now go to `root`.
-  const usesDefaults = isDeepStrictEqual(config.receivers, defaultReceivers);
-  const names = requested.map((name) => (usesDefaults && name === 'root-reboots' ? 'root' : name));
   const unknownNames = names.filter((name) => !known.includes(name));
   if (known.length === 0)
     throw new CommandRefusedError(

@@ -1,12 +1,11 @@
 import type { Command } from 'commander';
 import { z } from 'zod';
+import { readJson } from '../json/json-type.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { diffPlans, computePlanDigest } from '../../model/plan/plan-digest.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
-import { maskOldDocument } from '../../compat/old-documents.ts';
-import { commandOutputLayout, fromStored } from '../../model/stored-names.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
 import { wrapText } from '../../report/terminal/text-layout.ts';
@@ -203,10 +202,10 @@ const comparablePlanSchema = z.looseObject({
 function parsePlanFile(text: string): Plan | undefined {
   let document: unknown;
   try {
-    document = fromStored(JSON.parse(text), commandOutputLayout);
+    document = readJson(planOutput, JSON.parse(text));
   } catch {
     return undefined;
   }
   const parsed = z.looseObject({ plan: comparablePlanSchema }).safeParse(document);
-  return parsed.success ? maskOldDocument(parsed.data.plan as unknown as Plan, text) : undefined;
+  return parsed.success ? (parsed.data.plan as unknown as Plan) : undefined;
 }

@@ -10,7 +10,7 @@ import { printRemainingCopies } from '../output/remaining-copies.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** These commands start or configure a systemd unit. They are refused before they change anything if the units are missing. */
-const commandsThatNeedService = ['run', 'resume', 'cancel', 'stop', 'abandon', 'drain', 'undrain', 'web on', 'web off', 'config apply'];
+const commandsThatNeedService = ['run', 'resume', 'cancel', 'drain', 'undrain', 'web on', 'web off', 'config apply'];
 
 /** These commands work without the units, but their output could suggest that a run can start. */
 const commandsThatMentionService = ['check', 'status', 'approve', 'web'];

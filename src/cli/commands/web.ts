@@ -5,7 +5,6 @@ import { hasJsonOption } from '../options/options.ts';
 import { handleWebUiActionRequest } from '../actions/web-ui/page-actions.ts';
 import { readScheduleForecasts } from '../service/timer-outlook.ts';
 import type { CliSession } from '../session.ts';
-import { toStored, webUiResultLayout } from '../../model/stored-names.ts';
 import { webUiOutput } from '../json/setup.ts';
 import { summarizeSchedules } from '../../web/status-api/schedule-summary.ts';
 import { findOrphanedDrain } from '../orphaned-drain.ts';
@@ -65,7 +64,7 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
     .action(async () => {
       const { readLine, login } = session.environment.page;
       const answer = await handleWebUiActionRequest(session, await readLine(), login);
-      session.environment.out.write(`${JSON.stringify(addCommandRanges(toStored(answer, webUiResultLayout)))}\n`);
+      session.environment.out.write(`${JSON.stringify(addCommandRanges(answer))}\n`);
     });
 }
 

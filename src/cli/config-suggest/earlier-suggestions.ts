@@ -12,7 +12,7 @@ const keysPerLine = 8;
 
 export type EarlierSuggestions =
   | { readonly kind: 'none' }
-  /** The file has a suggestion of 0.8.0, or has lost its comments. Any guest may have been declined. */
+  /** The file has a suggestion without a record, or has lost its comments. Any guest may have been declined. */
   | { readonly kind: 'unrecorded' }
   /** The keys are the guests and groups that were offered, and the answers to `proxroll setup`. */
   | { readonly kind: 'recorded'; readonly keys: readonly string[] };
@@ -42,7 +42,7 @@ function listMarks(guest: GuestFacts): readonly string[] {
   return [...ids, name?.replaceAll(/[^\w.-]/g, '') ?? ''].flatMap((mark) => mark.toLowerCase() || []);
 }
 
-/** Releases up to 0.9.0 recorded only the VMID. */
+/** A key with only a VMID matches any guest that has it. */
 export function isRecorded(guest: GuestFacts, earlier: EarlierSuggestions, record: GuestRecord = ''): boolean {
   if (earlier.kind !== 'recorded') return false;
   return earlier.keys.some((key) => {

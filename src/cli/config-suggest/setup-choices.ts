@@ -2,6 +2,7 @@
  * Decides which questions of `proxroll setup` a configuration leaves open. A "no" is recorded like any other offer, so that it is asked
  * only once. Its flag can still turn it into a "yes".
  */
+import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
 import { listSelectingKeys } from '../../config/guest-patching.ts';
 import { hasSchedule, listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
@@ -50,7 +51,7 @@ function isDeclinedGuestKey(key: string): boolean {
 export function lacksGuestSchedule(survey: SiteSurvey): boolean {
   const { config } = survey.site;
   const wasDeclined = wasAnswered(answerKeys.nights, survey) && !Object.hasOwn(config.schedules, 'nightly');
-  return !hasSchedule(config) || (wasDeclined && config.schedule.length === 0);
+  return !hasSchedule(config) || (wasDeclined && !Object.hasOwn(config.schedules, defaultScheduleName));
 }
 
 /** The packaged time of the timer does not count, because nobody has chosen it. */

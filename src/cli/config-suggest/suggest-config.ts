@@ -157,7 +157,7 @@ function chooseSchedules(offer: GuestOffer, survey: SiteSurvey, choices: SetupCh
   const [{ config }, { earlier }] = [survey.site, survey];
   const patchesGuests = listSelectingKeys(offer.config).length > 0;
   if (choices === undefined) {
-    const isDecided = ['schedule', 'schedules', 'windows', 'timer'].some((key) => isSetInConfigFile(config, [key]));
+    const isDecided = ['schedules', 'windows', 'timer'].some((key) => isSetInConfigFile(config, [key]));
     const isWanted = earlier.kind === 'none' && !isDecided;
     return { guests: isWanted && patchesGuests, backupServers: isWanted, nodes: isWanted };
   }

@@ -65,7 +65,7 @@ export const scheduleStatus = named(
   'ScheduleStatus',
   'The state of a schedule.',
   object<ScheduleStatus>({
-    name: [text, 'Its name. The top-level `schedule` is called `default`.'],
+    name: [text, 'Its name. Without any schedule, the Sunday of the timer is called `default`.'],
     times: [texts, 'Its start times, as they are written in the configuration.'],
     targets: [optional(texts), 'The targets that limit its runs.'],
     stages: [optional(texts), 'The stages that limit its runs.'],

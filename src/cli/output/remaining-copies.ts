@@ -84,7 +84,7 @@ function listBackupRemovals({ record: { title, isGone }, verdicts }: DecidedReco
     .map((verdict) => {
       const { name = '', backup: { node } = { node: '' }, state } = verdict.copy;
       if (state === 'held-foreign')
-        return rich`${title}, your own backup, which an earlier release has protected; to end only that, on ${node}: ${formatProtectionRemoval(node, name)}`;
+        return rich`${title}, your own backup, which proxroll has protected; to end only that, on ${node}: ${formatProtectionRemoval(node, name)}`;
       // The administrator may have taken it over.
       const doubt = state === 'unchecked' ? ', if its notes name proxroll' : '';
       const why = isGone === true || state === 'unchecked' ? '' : `, ${describeCopyVerdict(verdict)}`;

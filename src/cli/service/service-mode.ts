@@ -31,11 +31,24 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
   }
   const progress = new ProgressReporter(session.environment, (text) => session.print(addJournaldPriority({ level: 'info', text })));
   const actions = await progress.during('checking this node', () => session.connect());
+  await convertOldFiles(session);
   try {
     return await executeAndLog(session, actions, nodes, operator, progress);
   } finally {
     progress.set(undefined);
     await logWaitingSchedules(session, actions);
+  }
+}
+
+/** A failure stops no run, because the files are also converted as they are read. */
+async function convertOldFiles(session: CliSession): Promise<void> {
+  try {
+    const files = (await session.environment.upgradeInstallation?.(session.globals)) ?? [];
+    const text = `converted ${pluralize(files.length, 'file')} after the upgrade; the originals are in /var/lib/proxroll/before-upgrade`;
+    if (files.length > 0) session.print(addJournaldPriority({ level: 'info', text }));
+  } catch (error) {
+    const text = `the files from before the upgrade could not all be converted, so the next run tries again: ${(error as Error).message}`;
+    session.print(addJournaldPriority({ level: 'warning', text }));
   }
 }
 

@@ -36,7 +36,7 @@ export function coerceConfigValues(value: unknown): unknown {
 function expandPatchAll(config: unknown): unknown {
   if (!isYamlMapping(config) || !isYamlMapping(config['guests'])) return config;
   const { patch, ...guests } = config['guests'];
-  return meansAllGuests(patch) && !('patch_all' in guests) ? { ...config, guests: { patch_all: true, ...guests } } : config;
+  return meansAllGuests(patch) ? { ...config, guests: { ...guests, patch: { all: true } } } : config;
 }
 
 /** A tree of pending edits that mirrors the configuration. Each tree node either replaces a value or holds the edits to its children. */
@@ -83,7 +83,7 @@ function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
   // A list with one item stands for that item, as in `drain: [always]`.
   if (issue.code !== 'custom' && expectsScalar(issue) && Array.isArray(rawValue) && rawValue.length === 1 && !isYamlMapping(rawValue[0]))
     return rawValue[0];
-  // `reboot: true` is ambiguous, but releases up to 0.5.0 accepted it for guests and machines, which had no `always`.
+  // `reboot: true` of a guest or machine asks for no restart without a need.
   if (issue.code === 'invalid_value' && /^(guests|machines)\..+\.reboot$/.test(issue.path.join('.')) && parseBoolean(rawValue) === true)
     return 'when-needed';
   if (issue.code === 'invalid_value') return matchChoice(issue.values.map(String), rawValue) ?? rawValue;
@@ -160,9 +160,9 @@ function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boo
   if (rawValue === null) return !keysWithNonEmptyDefault.has(group);
   // `nodes: none` could be meant to patch no node.
   if (group === 'nodes') return false;
-  // Words such as `none` or `off` normally become an empty list, but not under `windows` or `schedule`. `windows: none` could mean either
-  // "at any time" or "never", and an empty `schedule` would select the default schedule instead of turning the timer off.
-  return isList && !timeKeys.has(group) && meansNone(rawValue);
+  // Words such as `none` or `off` normally become an empty list, but not under `windows`. `windows: none` could mean either
+  // "at any time" or "never".
+  return isList && group !== 'windows' && meansNone(rawValue);
 }
 
 /**
@@ -220,7 +220,6 @@ const choiceSynonyms: Readonly<Record<string, readonly string[]>> = {
   security: ['securityonly', 'onlysecurity', 'securityupdates'],
   quick: ['kexec'],
   continue: ['goon', 'proceed'],
-  'go-on': ['continue', 'proceed'],
   run: ['runs'],
   nodes: ['node'],
   guests: ['guest'],

@@ -120,5 +120,9 @@ export const adviceForGuessedKeys: readonly (readonly [guesses: string, advice: 
   ['web web_ui ui page dashboard', 'the web UI is not a setting; turn it on with: proxroll web on'],
   ['dry_run', 'this is a command-line option: proxroll run --dry-run'],
   ['debug verbose log_level', 'this is a command-line option: proxroll --debug'],
+  [
+    'cron when at on_calendar start_time run_at time times day days interval frequency',
+    'write `schedules: { weekly: { schedule: sun 04:00 } }`',
+  ],
   ['enabled enable', 'scheduled runs are turned on with: proxroll setup'],
 ];

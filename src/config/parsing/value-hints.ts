@@ -1,7 +1,6 @@
 /** Says what to write instead of a value that looks natural but is ambiguous or unsupported. */
 import { parseMaintenanceWindow } from '../../model/maintenance-windows/maintenance-window.ts';
 import { parseScheduleEntry } from '../../model/schedules/schedule-syntax.ts';
-import { isYamlMapping } from '../schema-keys.ts';
 import { manualNodeAdvice } from '../sections/nodes.ts';
 
 const yes = /^(true|yes|on|enabled?)$/i;
@@ -33,11 +32,7 @@ const hints: readonly (readonly [key: RegExp, value: RegExp, hint: string])[] = 
   [/^guests\.patch$/, /^(containers?|cts?|lxcs?)$/i, 'write patch: { type:ct: true }'],
   [/^guests\.patch$/, /^(vms?|qemu)$/i, 'write patch: { type:vm: true }'],
   [/^guests\.policy\.all$/, /^all$/i, 'to patch every guest, write guests: { patch: all }'],
-  [
-    /^guests\.(default|(policy|by_vmid|by_tag)\..*)$/,
-    /^(skip|ignore|exclude)$/i,
-    'leave lets a guest go down with its node; block prevents the reboot',
-  ],
+  [/^guests\.policy\./, /^(skip|ignore|exclude)$/i, 'leave lets a guest go down with its node; block prevents the reboot'],
   [
     /^(.+\.)?update$/,
     /^(true|false|yes|no|on|off|none|never|always|auto)$/i,
@@ -56,7 +51,6 @@ const hints: readonly (readonly [key: RegExp, value: RegExp, hint: string])[] = 
  * @param parent The list or mapping that contains the value.
  */
 export function findValueHint(path: readonly string[], value: unknown, parent: unknown): string | undefined {
-  if (path[0] === 'schedule' && isYamlMapping(value)) return 'for named schedules, write schedules instead of schedule';
   if (typeof value !== 'string' && typeof value !== 'boolean') return undefined;
   // The keys of a named schedule get the hints of the top-level keys.
   const key = (Array.isArray(parent) ? path.slice(0, -1) : path).join('.').replace(/^schedules\.[^.]+\./, '');
@@ -70,7 +64,7 @@ export function findValueHint(path: readonly string[], value: unknown, parent: u
 /** A common mistake is the unquoted `[sat,sun 04:00-08:00]`, which YAML splits at the comma into two entries. */
 function findWindowHint(text: string): string | undefined {
   if (parseMaintenanceWindow(`daily ${text}`) !== undefined) return `for every day write: daily ${text}`;
-  if (parseScheduleEntry(text) !== undefined) return 'add the end time; to set when a run starts, use schedule instead';
+  if (parseScheduleEntry(text) !== undefined) return 'add the end time; to set when a run starts, use schedules instead';
   return parseMaintenanceWindow(`${text} 00:00-24:00`) === undefined
     ? undefined
     : `put the whole window in quotes: ['sat,sun 04:00-08:00']`;

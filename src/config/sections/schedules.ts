@@ -1,6 +1,5 @@
 /** Defines the section `schedules`, and the values that its entries share with the top-level keys. */
 import { z } from 'zod';
-import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
 import { parseMaintenanceWindow } from '../../model/maintenance-windows/maintenance-window.ts';
 import { parseScheduleEntry } from '../../model/schedules/schedule-syntax.ts';
 import { rebootModes } from './nodes.ts';
@@ -9,7 +8,7 @@ export const upgradeModes = ['full', 'security', 'none'] as const;
 export const timerModes = ['any-plan', 'approved-plans'] as const;
 export const stageNames = ['nodes', 'guests', 'machines', 'unifi', 'certificates', 'exporters'] as const;
 
-export const startTimesSchema = z.array(
+const startTimesSchema = z.array(
   z
     .string()
     .refine(
@@ -30,8 +29,7 @@ export const windowsSchema = z.array(
 /** A name is also a folder in the state directory, a metric label and an argument of the service. */
 const scheduleNameSchema = z
   .string()
-  .regex(/^[a-z][a-z0-9_-]{0,39}$/, 'must be a name of up to 40 lower-case letters, digits, - and _ that begins with a letter')
-  .refine((name) => name !== defaultScheduleName, 'is the name of the top-level schedule: choose another name');
+  .regex(/^[a-z][a-z0-9_-]{0,39}$/, 'must be a name of up to 40 lower-case letters, digits, - and _ that begins with a letter');
 
 const scheduleEntrySchema = z.strictObject({
   schedule: startTimesSchema.min(1).describe('When the timer starts this schedule.'),

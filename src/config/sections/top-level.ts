@@ -15,7 +15,7 @@ import { attemptsSchema, deadlinesSchema, limitsSchema } from './limits.ts';
 import { hooksSchema } from './hooks.ts';
 import { alertmanagerSchema } from './alertmanager.ts';
 import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes.ts';
-import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
+import { schedulesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
 
 /** With a run every night, a quarter can be reported throughout the next one. */
 export const defaultKeepRuns = 200;
@@ -31,11 +31,6 @@ const storageServersSchema = z
 const webAddressRequirement = 'must be auto, or the URL of the Proxmox VE web interface, such as https://pve.example.org:8006';
 
 export const keysSchema = z.strictObject({
-  schedule: startTimesSchema
-    .default([])
-    .describe(
-      'An older spelling of one entry under `schedules` that patches everything and is called `default`. It runs in addition to the named schedules. Without both keys, the timer fires on Sunday at 04:00.',
-    ),
   schedules: schedulesSchema,
   windows: windowsSchema
     .default([])

@@ -66,7 +66,6 @@ async function findApprovedPlan(
       ? (await readApprovedPlan(ports.store, getAppliedScheduleName(config)))?.plan
       : undefined;
   const { nodePlans, machines = [] } = run.plan;
-  // The plans of 0.5.0 and earlier have no approval pins.
   const wasApproved = run.trigger === 'timer' && run.approved !== undefined;
   return wasApproved || [...nodePlans, ...machines].some(({ set }) => set !== undefined && hasApprovalPin(set)) ? run.plan : undefined;
 }

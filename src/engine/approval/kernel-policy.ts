@@ -46,7 +46,7 @@ async function findRequiredPlan({ config, ports: { store } }: Runtime, origin: R
   return triggerRequiresPlanApproval(origin, config) ? (await readApprovedPlan(store, getAppliedScheduleName(config)))?.plan : undefined;
 }
 
-/** Plans of 0.4.0 and earlier record no decisions, but their packages show whether they change the series. */
+/** If a plan records no decisions, its packages show whether it changes the series. */
 function readKernelDecisions({ nodePlans, machines = [], kernelDecisions }: Plan): KernelDecisions | undefined {
   if (kernelDecisions !== undefined) return kernelDecisions;
   const kernels = [...nodePlans, ...machines].flatMap(({ set: { changes = [] } = {} }) =>

@@ -5,14 +5,10 @@ import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-digest.ts';
 import type { Plan } from '../../model/plan/plan.ts';
-import { maskOldDocument } from '../../compat/old-documents.ts';
-import { fromStored, savedPlanLayout, toStored } from '../../model/stored-names.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findCounterAheadOfClock, getPlanCounter } from '../stored-runs/counter.ts';
 import { buildRunCliArguments, type RunRequest } from '../service-options/run-request.ts';
 import { listApprovedDigests } from './approval-file.ts';
-import { restoreSkipCauses } from '../../compat/turn-notes.ts';
-import { markUpToDateSkips } from '../../compat/up-to-date.ts';
 import { restoreCommands, addCommandRanges } from '../../model/text/command-ranges.ts';
 import { cmd, type RichText } from '../../model/text/rich-text.ts';
 
@@ -41,7 +37,7 @@ export async function savePlanByDigest(store: StateStore, plan: Plan, findings?:
   const others = names.filter((other) => !duplicates.includes(other));
   const counter = (await findCounterAheadOfClock(store, others, plan.takenAtMs)) ?? plan.takenAtMs;
   const name = `${String(counter).padStart(14, '0')}-${digest}.json`;
-  await store.write(getPlanPath(name), `${JSON.stringify(addCommandRanges(toStored({ ...plan, findings }, savedPlanLayout)))}\n`);
+  await store.write(getPlanPath(name), `${JSON.stringify(addCommandRanges({ ...plan, findings }))}\n`);
   const oldest = others.slice(0, Math.max(0, others.length + 1 - maxSavedPlans));
   // The plans of a nightly schedule must not push out the plan that is approved for a monthly one.
   const approved = oldest.length === 0 ? [] : await listApprovedDigests(store);
@@ -52,15 +48,8 @@ export async function savePlanByDigest(store: StateStore, plan: Plan, findings?:
 
 /** Returns the plan with this digest if it was shown on this node and has not been deleted since. */
 export async function findPlanByDigest(store: StateStore, digest: string): Promise<Plan | undefined> {
-  const newestFirst = (await listPlans(store)).reverse();
-  const named = newestFirst.find((name) => name.endsWith(`-${digest}.json`));
-  if (named !== undefined) return (await readPlan(store, named))?.plan;
-  // Version 0.3.0 and earlier put a differently computed digest in the file name, so the digest is recomputed from each saved plan.
-  for (const name of newestFirst) {
-    const plan = (await readPlan(store, name))?.plan;
-    if (plan !== undefined && computePlanDigest(plan) === digest) return plan;
-  }
-  return undefined;
+  const name = (await listPlans(store)).reverse().find((one) => one.endsWith(`-${digest}.json`));
+  return name === undefined ? undefined : (await readPlan(store, name))?.plan;
 }
 
 export interface SavedPlan {
@@ -91,9 +80,7 @@ async function readPlan(
 ): Promise<{ readonly plan: Plan; readonly findings?: readonly Finding[] } | undefined> {
   const text = await store.read(getPlanPath(name));
   if (text === undefined) return undefined;
-  const stored = fromStored(restoreCommands(JSON.parse(text)), savedPlanLayout) as Plan & { readonly findings?: readonly Finding[] };
-  const { findings, ...masked } = maskOldDocument(stored, text);
-  const plan = restoreSkipCauses(markUpToDateSkips(masked));
+  const { findings, ...plan } = restoreCommands(JSON.parse(text)) as Plan & { readonly findings?: readonly Finding[] };
   return findings === undefined ? { plan } : { plan, findings };
 }
 

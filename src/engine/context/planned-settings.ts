@@ -12,7 +12,7 @@ import type { RunContext } from './run-context.ts';
 
 /**
  * Returns the machine with the name, tags and pool that it had when it was planned. A step that is added later, such as a rollback, takes
- * them from the plan. Before there is a plan, and in those of 0.4.0 and older, a guest is taken as it is now.
+ * them from the plan. Before there is a plan, a guest is taken as it is now.
  */
 export function identifyPlannedMachine(
   { node, guest, plannedGuest }: MachineStep,

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { isKernelSourceWithoutKernel, type SourceUpdateCves } from '../../model/cves/source-updates.ts';
+import type { SourceUpdateCves } from '../../model/cves/source-updates.ts';
 import { FileTooLargeError, ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 
 export interface CachedChangelog extends SourceUpdateCves {
@@ -50,9 +50,7 @@ function getCachePath(machine: string): string {
 export async function readChangelogCache(store: StateStore, machine: string): Promise<readonly CachedChangelog[]> {
   try {
     const text = await store.read(getCachePath(machine));
-    const entries = text === undefined ? [] : ((cacheSchema.safeParse(JSON.parse(text)).data ?? []) as readonly CachedChangelog[]);
-    // Release 0.4.0 cached a kernel's CVEs for its headers too.
-    return entries.map((entry) => (isKernelSourceWithoutKernel(entry) ? { ...entry, cves: { known: true, value: [] } } : entry));
+    return text === undefined ? [] : ((cacheSchema.safeParse(JSON.parse(text)).data ?? []) as readonly CachedChangelog[]);
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof FileTooLargeError) return [];
     throw error;

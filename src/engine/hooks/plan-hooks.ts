@@ -31,7 +31,7 @@ export function listHooksOfSteps(
 ): readonly PlannedHook[] {
   const hooks = Object.entries(config.hooks);
   if (hooks.length === 0) return [];
-  const run = callsWholeRunHooks(plan.manualNode, plan) ? [wholeRunSubject] : [];
+  const run = callsWholeRunHooks(plan.manualNode) ? [wholeRunSubject] : [];
   const all = [...run, ...listSubjects(steps, plan, cluster, config)].filter(includes);
   return hooks.flatMap(([name, settings]) => {
     const { before, after } = settings;

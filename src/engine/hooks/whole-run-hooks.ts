@@ -13,7 +13,7 @@ import { ignoringControlRequests } from '../requests/control-requests.ts';
  * @throws PauseError, ProcessStoppedError or CancelRequestedError.
  */
 export async function runHooksBeforeRun(context: RunContext): Promise<void> {
-  if (!callsWholeRunHooks(context.state().manualNode, context.state().plan)) return;
+  if (!callsWholeRunHooks(context.state().manualNode)) return;
   // If an earlier process was killed during the run's final "after" commands, the "before" commands must not run again.
   const isEnding = context.state().hooks.some(({ subject, outcome = 'paused' }) => subject.kind === 'run' && outcome !== 'paused');
   // A hook may have changed the cluster, for example by waking a storage server.

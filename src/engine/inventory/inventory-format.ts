@@ -151,24 +151,6 @@ const fileSchema = z.object({
   rows: z.array(rowSchema.extend({ fixHistory: fixHistorySchema.exactOptional() })),
 });
 
-/** Release 0.4.0 kept the times and CVE ids in the tables. */
-const version1Schema = fileSchema.omit({ cveLists: true, fixVersions: true }).extend({
-  version: z.literal(1),
-  updates: z.array(updateSchema.extend({ firstSeenAtMs: timeMs, cves: queryResult(cveIds).exactOptional() })),
-  cveFixes: z.array(cveFixSchema.extend({ sinceMs: timeMs, cves: cveIds })),
-  rows: z.array(
-    rowSchema.extend({
-      reading: rowSchema.shape.reading
-        .unwrap()
-        .extend({ updates: z.array(index) })
-        .exactOptional(),
-      cveFixes: z.array(index),
-    }),
-  ),
-});
-
-const anyVersionSchema = z.discriminatedUnion('version', [fileSchema, version1Schema]);
-
 type References = z.infer<typeof references>;
 
 /** Returns the content of the inventory's file. */
@@ -233,12 +215,12 @@ function groupByTime(entries: readonly (readonly [atMs: number, position: number
   return groups;
 }
 
-/** Validates the JSON value of a file in any format that was released, and resolves its references. */
+/** Validates the JSON value of the file, and resolves its references. */
 export function decodeInventory(json: unknown): QueryResult<Inventory> {
-  const parsed = anyVersionSchema.safeParse(json);
+  const parsed = fileSchema.safeParse(json);
   if (!parsed.success) return unknownValue(`${parsed.error.issues[0]?.path.join('.') || 'its content'} is invalid`);
   try {
-    return knownValue(parsed.data.version === 1 ? resolveVersion1(parsed.data) : resolveVersion2(parsed.data));
+    return knownValue(resolveReferences(parsed.data));
   } catch (error) {
     if (!(error instanceof MissingEntryError)) throw error;
     return unknownValue('the saved list of pending updates is incomplete');
@@ -264,7 +246,7 @@ function resolveFixHistory({ open, used, undated, ...times }: z.infer<typeof fix
   };
 }
 
-function resolveVersion2({ version: _, cveLists, fixVersions, updates, cveFixes, rows, ...rest }: z.infer<typeof fileSchema>): Inventory {
+function resolveReferences({ version: _, cveLists, fixVersions, updates, cveFixes, rows, ...rest }: z.infer<typeof fileSchema>): Inventory {
   const sharedUpdates = updates.map(({ cves, ...update }) => ({
     ...update,
     ...(cves === undefined ? {} : { cves: cves.known ? knownValue(getEntry(cveLists, cves.value)) : cves }),
@@ -281,19 +263,6 @@ function resolveVersion2({ version: _, cveLists, fixVersions, updates, cveFixes,
       cveFixes: row.cveFixes.flatMap(([sinceMs, positions]) =>
         positions.map((position) => ({ sinceMs, ...getEntry(sharedFixes, position) })),
       ),
-    })),
-  };
-}
-
-function resolveVersion1({ version: _, updates, cveFixes, rows, ...rest }: z.infer<typeof version1Schema>): Inventory {
-  return {
-    ...rest,
-    rows: rows.map(({ reading, ...row }) => ({
-      ...row,
-      ...(reading === undefined
-        ? {}
-        : { reading: { ...reading, updates: reading.updates.map((position) => getEntry(updates, position)) } }),
-      cveFixes: row.cveFixes.map((position) => getEntry(cveFixes, position)),
     })),
   };
 }

@@ -9,17 +9,13 @@ import { FileTooLargeError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from './run-state.ts';
 import { createJournalReducer, applyJournalEntry } from './run-state-reducer.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { OldDocumentMask } from '../../compat/old-documents.ts';
-import { fromStoredEvent, toStoredEvent } from '../../model/stored-names.ts';
 import { Timekeeper } from './timekeeper.ts';
-import { upgradeEvent } from '../../compat/events.ts';
+import { JournalUpgrade } from '../../upgrade/journals/events.ts';
 import { addCommandRanges, restoreCommands } from '../../model/text/command-ranges.ts';
-import { markOldAdviceFields } from '../../compat/old-advice.ts';
 
 /**
  * Increase this whenever a release adds a field or an event, because an earlier one would resume the run without obeying it. Later versions
- * are refused. Releases up to 0.6.0 wrote version 1, which an entry keeps in memory and in JSON output, 0.7.0 wrote version 2,
- * 0.8.0 version 3, 0.9.0 version 4, and 0.10.0 version 5.
+ * are refused. An entry in memory and in JSON output always has version 1.
  */
 const journalVersion = 6;
 
@@ -113,8 +109,7 @@ export interface ParsedJournal {
   readonly lastHash: string;
   /** The length of an incomplete last line, or 0 if there is none. */
   readonly tornBytes: number;
-  /** Knows the commands and queries that an earlier release has stored in this journal. They are masked in `state` and `entries`. */
-  readonly mask: OldDocumentMask;
+  readonly upgrade: JournalUpgrade;
 }
 
 export function parseJournal(run: string, text: string): ParsedJournal {
@@ -125,17 +120,16 @@ export function parseJournal(run: string, text: string): ParsedJournal {
   let state = cached?.state;
   const reduce = createJournalReducer(state);
   let lastHash = cached?.lastHash ?? '';
-  const mask = cached?.mask ?? new OldDocumentMask();
+  const upgrade = cached?.upgrade ?? new JournalUpgrade();
   for (const line of text
     .slice(cached?.text.length ?? 0, end)
     .split('\n')
     .slice(0, -1)) {
     const index = entries.length;
     try {
-      const stored = mask.maskDocument(parseLine(index, line, lastHash), line);
-      // Later versions have only added to version 4, so none of them needs an upgrade.
-      const isCurrent = [4, 5, journalVersion].some((version) => line.startsWith(`{"v":${version},`));
-      const entry = isCurrent ? stored : { ...stored, event: upgradeEvent(markOldAdviceFields(stored.event), state?.warnings ?? []) };
+      const { version, entry: stored } = parseLine(index, line, lastHash);
+      const entry =
+        version === journalVersion ? stored : { ...stored, event: upgrade.convert(stored.event, version, line, state?.warnings ?? []) };
       state = reduce(entry);
       entries.push(entry);
     } catch (error) {
@@ -147,9 +141,9 @@ export function parseJournal(run: string, text: string): ParsedJournal {
   if (state === undefined) throw new JournalDamagedError(run, 'it has no first entry');
   const { byRun, size } = parseCache;
   byRun.delete(run);
-  byRun.set(run, { text: text.slice(0, end), state, entries, lastHash, mask });
+  byRun.set(run, { text: text.slice(0, end), state, entries, lastHash, upgrade });
   for (const older of [...byRun.keys()].slice(0, -size)) byRun.delete(older);
-  return { state, entries, lastHash, mask, tornBytes: text.length - end };
+  return { state, entries, lastHash, upgrade, tornBytes: text.length - end };
 }
 
 /** The last parse result is cached, because a process reads the same journal repeatedly and a journal only grows. */
@@ -192,7 +186,7 @@ export async function readJournalText(store: StateStore, run: string): Promise<s
 
 class DamagedLineError extends Error {}
 
-function parseLine(index: number, line: string, before: string): JournalEntry {
+function parseLine(index: number, line: string, before: string): { readonly version: number; readonly entry: JournalEntry } {
   let parsed: unknown;
   try {
     parsed = restoreCommands(JSON.parse(line));
@@ -200,24 +194,25 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
     throw new DamagedLineError('is not JSON');
   }
   const entry = parsed as Partial<Omit<JournalEntry, 'v'>> & { v?: unknown; before?: string };
-  if (![1, 2, 3, 4, 5, journalVersion].some((version) => version === entry.v))
+  const version = entry.v;
+  if (typeof version !== 'number' || !Number.isInteger(version) || version < 1 || version > journalVersion)
     throw new DamagedLineError(
       `has version ${String(entry.v)}, but this proxroll only reads versions up to ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
     );
   if (entry.seq !== index || entry.before !== before)
     throw new DamagedLineError('does not follow the line before it, so entries were lost, reordered or edited');
   if (typeof entry.at !== 'number' || typeof entry.event !== 'object') throw new DamagedLineError('has no event');
-  return { v: 1, seq: index, at: entry.at, event: fromStoredEvent(entry.event), ...omitUndefined({ clock: entry.clock }) };
+  return { version, entry: { v: 1, seq: index, at: entry.at, event: entry.event, ...omitUndefined({ clock: entry.clock }) } };
 }
 
 function serializeEntry({ seq, at, event, clock }: JournalEntry, before: string): { line: string; hash: string } {
-  const line = JSON.stringify(addCommandRanges({ v: journalVersion, seq, at, before, event: toStoredEvent(event), clock }));
+  const line = JSON.stringify(addCommandRanges({ v: journalVersion, seq, at, before, event, clock }));
   return { line: `${line}\n`, hash: hashLine(line) };
 }
 
 /** Half of a SHA-256 hash is enough to detect a changed line, and keeps the journal readable. */
 function hashLine(line: string): string {
-  // The version is left out, so that `debian/proxroll.prerm` can hand the ended runs to an earlier release.
+  // The hash does not cover the version.
   return createHash('sha256')
     .update(line.replace(/^\{"v":\d+,/, '{"v":1,'))
     .digest('hex')

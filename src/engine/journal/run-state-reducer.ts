@@ -27,7 +27,6 @@ import { countResumedPauses, type HookCall } from '../../model/hooks/hook.ts';
 import { addClockReading } from '../../model/time/clock-changes.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
 import { toNoteFields, listCauses, toRemark } from '../../model/run/cause.ts';
-import { getBootedKernel, getCommandResult, getGuestNotMovedReason, wasNodeSkippedAfterFailedDrain } from '../../compat/event-fields.ts';
 import { parseWaveName } from './turn-waves.ts';
 
 type RunningStep = Extract<StepState, { status: 'in-flight' }>;
@@ -195,7 +194,7 @@ function reduceEvent(
       const { type, step, ...done } = event;
       const old = getPlannedStep(steps, step);
       const { startedAtMs, remembered } = old.status === 'in-flight' ? old : { startedAtMs: at, remembered: {} };
-      const results = omitUndefined({ kernel: getBootedKernel(event), commandResult: getCommandResult(event) });
+      const results = omitUndefined({ kernel: event.kernel, commandResult: event.commandResult });
       const { installed: set } = event;
       const base = { ...toStepStateBase(old), ...(set === undefined ? {} : { step: { ...old.step, set } }) };
       steps.set(step, { status: 'done', ...base, startedAtMs, endedAtMs: at, remembered, ...done, ...results });
@@ -260,7 +259,7 @@ function reduceEvent(
       // The note about outdated Ceph daemons stays until the `ceph.done` event replaces it. If the run ends before that event, its result
       // still shows that the daemons need a restart.
       const notes = done.hasOutdatedCeph === true ? toNoteFields([...listCauses(done), outdatedCephNote]) : {};
-      state.nodesDone.push({ ...done, ...notes, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
+      state.nodesDone.push({ ...done, ...notes, atMs: at });
       removeUnfinishedSteps(state, event.node);
       return { acceptedDown: [...state.acceptedDown, ...(done.unrecoveredGuests?.map(({ vmid }) => vmid) ?? [])] };
     }
@@ -290,7 +289,7 @@ function reduceEvent(
       if (takesBack !== undefined)
         return { warnings: state.warnings.filter(({ subject, headline }) => subject !== event.subject || headline !== takesBack) };
       return {
-        warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestNotMovedReason(event) }) }],
+        warnings: [...state.warnings, { ...warning, atMs: at }],
         ...(event.stoppedVmid === undefined ? {} : { acceptedDown: [...state.acceptedDown, event.stoppedVmid] }),
         ...(limit === undefined ? {} : { nodeLimits: [...(state.nodeLimits ?? []), limit] }),
         ...(event.stays === undefined ? {} : { temporaryChanges: state.temporaryChanges.map((change) => withPrecondition(change, event)) }),
@@ -467,7 +466,7 @@ function holdStepWithoutEvents(steps: Map<StepId, StepState>, id: StepId, isHeld
     updateRunningStep(steps, id, { held: isHeld ? 'until-resumed' : undefined });
 }
 
-/** Lists the moves that only the result of a drain or return shows. Up to 0.5.0, those are all moves by the HA manager. */
+/** Lists the moves that only the result of a drain or return shows. */
 function listUnrecordedHaMoves(
   { step, managed = [] }: RunEventPayload<'step.done'>,
   turn: string,

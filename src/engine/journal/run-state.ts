@@ -25,7 +25,7 @@ import type { NodeLimit } from '../../model/run/node-limit.ts';
 export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'> {
   readonly beganAtMs: number;
   readonly lastAtMs: number;
-  /** The clock readings of the journal, for reports. Entries of 0.4.0 and older have none. */
+  /** The clock readings of the journal, for reports. */
   readonly clockPeriods: readonly ClockPeriod[];
   readonly phase: 'running' | 'paused' | 'finished' | 'abandoned';
   /** The most recent pause. It stays set after the run has resumed. */

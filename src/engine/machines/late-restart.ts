@@ -48,7 +48,7 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
   const { rest } = getMachinePatchSteps(node, state);
   const isForbidden = isRestartForbidden(machinePlan, context);
   if (rest.some((step) => isRestartStep(step) && getStepStatus(step, state) === 'waiting')) {
-    // Releases up to 0.5.0 added the step without asking the admission gate.
+    // A pause may have made the answers stale.
     if (
       isForbidden ||
       !isRestartAdmitted(node, context) ||
@@ -86,7 +86,7 @@ async function isPlannedRestartDeferred(machinePlan: MachinePlan, stage: Machine
 
 /** A refusal does not pause the run, because the machine is in service and must still be verified while it can be rolled back. */
 function isRestartAdmitted(machine: string, context: RunContext): boolean {
-  return admitLateRestart(machine, { admitted: getAdmittedPlan(context), run: context.state(), config: context.runtime.config });
+  return admitLateRestart(machine, getAdmittedPlan(context));
 }
 
 /** Returns a note for the user if a machine that was patched without a restart needs one, or if that cannot be determined. */

@@ -39,14 +39,11 @@ export function chooseEarlyGuestPatchMode(
   early: readonly MachinePlan[],
   { verified, failed }: GuestVerificationResults,
 ): EarlyGuestPatchMode {
-  // Plans saved by version 0.3.0 or older have no precheck step and may include guests that can be rolled back, so their guests are
-  // upgraded, restarted and verified in one go.
-  if (machinePlan.precheck === undefined) return 'whole';
   const untried = new Set(listUpdates(machinePlan));
   for (const update of verified.flatMap(listUpdates)) untried.delete(update);
   const sharesUntried = (other: MachinePlan) => other.node !== machinePlan.node && listUpdates(other).some((update) => untried.has(update));
   if (hasStep(machinePlan, 'restart')) return early.some(sharesUntried) ? 'whole' : 'split';
-  // Releases up to 0.7.0 planned no restart for an HA container, so it cannot be the canary for an update.
+  // A guest without a planned restart cannot be the canary for an update.
   return failed.some(sharesUntried) ? 'postponed' : 'split';
 }
 

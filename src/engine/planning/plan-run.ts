@@ -27,7 +27,6 @@ import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, 
 import type { Runtime } from '../context/runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
-import { clusterStateLayout, planLayout, toStored } from '../../model/stored-names.ts';
 import { formatRollbackCommand, toRollbackRequest } from '../../model/run/rollback.ts';
 import { listShortWindowFindings } from '../time-budget/short-windows.ts';
 import { getScheduleName } from '../../model/schedules/run-schedule.ts';
@@ -76,8 +75,8 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
     throw new RunStartRefusedError(verdict);
   }
   const admitted = limitAdmittedPlan(plan, request);
-  await writeFileToRunDirectory(ports.store, run, 'snapshot.json', toStored(maskRepositoryPaths(cluster), clusterStateLayout));
-  await writeFileToRunDirectory(ports.store, run, 'plan.json', toStored(admitted, planLayout));
+  await writeFileToRunDirectory(ports.store, run, 'snapshot.json', maskRepositoryPaths(cluster));
+  await writeFileToRunDirectory(ports.store, run, 'plan.json', admitted);
   // An operator needs no approval, and uses one up at this point only by confirming the plan that was approved.
   const isApprovalUsed =
     approval !== undefined &&

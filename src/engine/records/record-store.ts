@@ -13,35 +13,25 @@ import { readRun } from '../stored-runs/stored-runs.ts';
 import { readJsonFile } from '../state-files/json-file.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { withStoreLock } from '../locks/store-lock.ts';
-import { addMachines, applyRunToRecord, applyRunToRecords, applyDamagedRun } from './apply-run.ts';
+import { applyRunToRecords, applyDamagedRun } from './apply-run.ts';
 import { matchRecordsToCluster } from './match-cluster.ts';
 import { readReceiverProblems } from './receiver-file.ts';
 import { listOpenProblems, type MachineProblem } from '../../model/records/open-problems.ts';
-import { readMetricsHistory } from '../stored-runs/metrics-history.ts';
 import { addLateDamage, readLateDamage } from './late-damage.ts';
-import { oldRecordSchema } from '../../compat/migrate-record.ts';
 import { namedGuestSchema } from '../../model/records/named-guests.ts';
-import { distrustOldAdvice } from '../../compat/record-advice.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
-import { distrustOldCopies } from '../../compat/copy-advice.ts';
-import { findRunOfPossibleRollback, reviveRecord } from '../../compat/unfinished-rollbacks.ts';
-import { findRollbackLeftByRun } from './unfinished-rollback.ts';
 import { applyDismissals, listShownProblems, type SiteProblems } from '../../model/inventory/dismissals.ts';
 import { readDismissals } from '../inventory/dismissal-file.ts';
 import { readExposureVerdicts } from '../inventory/exposure-file.ts';
 
 /** The web UI may read this folder. */
 export const machineRecordsPath = 'inventory/machines.json';
+export const recordsFormat = 6;
 const fileSchema = z.object({
-  /** Release 0.7.0 stored no version. */
-  version: z.literal(2).optional(),
-  /** Releases up to 0.8.0 found the commands of their advice by parsing it. */
-  hasMarkedAdvice: z.literal(true).optional(),
-  /** Releases up to 0.10.0 kept an unfinished rollback only in its journal. */
-  hasUnfinishedRollbacks: z.literal(true).optional(),
+  format: z.literal(recordsFormat).optional(),
   lastRunCounter: z.number().optional(),
   namedGuests: z.array(namedGuestSchema).readonly().optional(),
-  machines: z.array(z.union([oldRecordSchema, machineRecordSchema.strict()]).transform(distrustOldAdvice)).readonly(),
+  machines: z.array(machineRecordSchema.strict()).readonly(),
 });
 type RecordFile = z.infer<typeof fileSchema>;
 type GuestList = Pick<ClusterState, 'guests' | 'namedGuests'>;
@@ -117,9 +107,7 @@ export async function updateMachineRecords(
     const { lastRunCounter, machines } = await addEndedRuns(store, stored);
     const updated = update(cluster === undefined ? machines : matchRecordsToCluster(machines, cluster));
     const namedGuests = cluster?.guests.known === true ? (cluster.namedGuests ?? []) : stored?.namedGuests;
-    const text = JSON.stringify(
-      addCommandRanges({ version: 2, hasMarkedAdvice: true, hasUnfinishedRollbacks: true, lastRunCounter, namedGuests, machines: updated }),
-    );
+    const text = JSON.stringify(addCommandRanges({ format: recordsFormat, lastRunCounter, namedGuests, machines: updated }));
     // Until a run has ended, the file holds nothing that the next process could not read again.
     if (text !== JSON.stringify(addCommandRanges(stored ?? {})))
       await store.write(machineRecordsPath, `${text}\n`, lastRunCounter === undefined ? 'passing' : undefined);
@@ -129,31 +117,8 @@ export async function updateMachineRecords(
   return isStored;
 }
 
-/** Releases up to 0.7.0 kept the dates in the history of the metrics. */
-async function addOldPatchDates(store: StateStore, file: RecordFile): Promise<RecordFile> {
-  const dates = new Map(Object.entries((await readMetricsHistory(store)).machines ?? {}));
-  const records = file.machines.length === 0 ? addMachines([], [...dates.keys()]) : file.machines;
-  return { ...file, machines: records.map((record) => ({ patchDates: dates.get(record.title), ...record })) };
-}
-
-async function addOldUnfinishedRollbacks(store: StateStore, stored: readonly MachineRecord[]): Promise<readonly MachineRecord[]> {
-  let records = stored;
-  for (const record of stored) {
-    const run = findRunOfPossibleRollback(record, stored);
-    const read = run === undefined ? undefined : await readRun(store, run);
-    const unfinishedRollback = read?.readable === true ? findRollbackLeftByRun(read.state, record.guest?.vmid) : undefined;
-    if (read?.readable !== true || unfinishedRollback === undefined) continue;
-    const { isGone, ...present } = record;
-    const updated = isGone === true ? applyRunToRecord(present, read.state) : { ...record, unfinishedRollback };
-    records = reviveRecord(record, updated, records);
-  }
-  return records;
-}
-
 async function addEndedRuns(store: StateStore, stored: RecordFile | undefined, includesRunning = false): Promise<RecordFile> {
-  let file = stored?.version === undefined ? await addOldPatchDates(store, stored ?? { machines: [] }) : stored;
-  if (stored?.hasMarkedAdvice !== true) file = { ...file, machines: file.machines.map(distrustOldCopies) };
-  if (stored?.hasUnfinishedRollbacks !== true) file = { ...file, machines: await addOldUnfinishedRollbacks(store, file.machines) };
+  let file = stored ?? { machines: [] };
   let hasGap = false;
   for (const { run, counter } of await listRunFolders(store)) {
     if (counter <= (stored?.lastRunCounter ?? -1)) continue;

@@ -22,8 +22,7 @@ const controlRequests = ['pause', 'pause-between', 'stop', 'cancel'] as const;
 export type ControlRequest = (typeof controlRequests)[number];
 
 /**
- * The file has the request, the user, and the reason of a refusal, each with a line break. The service's invocation follows without one,
- * so that a service of release 0.5.0 or older does not take it for a reason.
+ * The file has the request, the user, and the reason of a refusal, each with a line break. The service's invocation follows without one.
  */
 const path = 'control';
 const maxNameLength = 100;

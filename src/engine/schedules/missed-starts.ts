@@ -2,7 +2,7 @@
 import { findSchedule, hasSchedule, packagedTime } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { defaultScheduleName, formatScheduleOption } from '../../model/schedules/run-schedule.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import { describeHoldingRun, type HoldingRun, type MissedStart } from '../../model/schedules/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import { getConfiguredWindowStatus } from '../time-budget/time-left.ts';
@@ -62,7 +62,7 @@ export function markRepeatedMiss(start: MissedStart, previous: LastRunStartAttem
 
 export function adviseAnotherTime(name: string, config: Config): string {
   const { times = [], config: own = config } = findSchedule(config, name) ?? {};
-  const key = name === defaultScheduleName ? '"schedule"' : `schedules.${name}.schedule`;
+  const key = `schedules.${name}.schedule`;
   const windows = own.windows.length === 0 ? '' : ' and its windows';
   return `it keeps missing "${times.join(', ')}", so change ${key}${windows} to a time when this node is on and no other run works`;
 }

@@ -32,7 +32,7 @@ const queueSchema = z.object({
   waiting: z.array(startSchema).readonly(),
   /** The start that has its turn, until its run has begun or is refused. Its run is the one that follows `previousRun`. */
   starting: startSchema.extend({ previousRun: z.string().optional() }).optional(),
-  /** The starts whose work may still be due. Releases up to 0.7.0 stored no such list, and the starts that they missed are not made up for. */
+  /** The starts whose work may still be due. */
   unserved: z.array(unservedStartSchema).readonly().optional(),
   /** When the service last ended with a reason to be started again at once. */
   startExpectedAtMs: z.number().optional(),

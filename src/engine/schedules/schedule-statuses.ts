@@ -1,5 +1,5 @@
 /** Reads the state of each schedule. `proxroll status`, the web UI and the metrics all show this answer. */
-import { applyRunSchedule, listSchedules, type Schedule } from '../../config/schedules.ts';
+import { hasSchedule, applyRunSchedule, listSchedules, type Schedule } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import { triggerRequiresPlanApproval } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -137,7 +137,7 @@ export async function readScheduleStatuses(
 }
 
 /**
- * Reports the unnamed schedule of a timer that is off, once it is overdue. A site that has set no `schedule`, and made its last run by hand,
+ * Reports the unnamed schedule of a timer that is off, once it is overdue. A site that has no schedule, and made its last run by hand,
  * does not rely on the timer.
  */
 export async function readOverdueDefaultSchedule(
@@ -145,7 +145,7 @@ export async function readOverdueDefaultSchedule(
   isServiceActive: boolean,
 ): Promise<readonly ScheduleStatus[] | undefined> {
   const { config, ports } = environment;
-  if (config.schedule.length === 0 && (await listRunHeaders(ports.store)).at(-1)?.trigger !== 'timer') return undefined;
+  if (!hasSchedule(config) && (await listRunHeaders(ports.store)).at(-1)?.trigger !== 'timer') return undefined;
   const statuses = await readScheduleStatuses(environment, { isTimerOn: false, isServiceActive });
   return statuses.some((status) => isScheduleStale(status, ports.clock.now())) ? statuses : undefined;
 }

@@ -6,7 +6,7 @@
  *     a rollback that takes over from a run       replace; after a crash, hand-over or complete-handover
  *     a stale resume marker                       clean-up
  *     a paused run ahead, or an outdated request  refuse, not-drained
- *     a run to continue                           resume
+ *     a run to continue                           resume; refuse or cancel if it is too old
  *     none of these                               begin, begin-rollback, begin-guest-rollback
  */
 import { findSchedule } from '../../config/schedules.ts';
@@ -113,7 +113,19 @@ function decideForRun(run: RunState, { trigger, config, hold, turn }: StartReque
   if (ahead !== undefined)
     return { kind: 'refuse', finding: createLockFinding(`the run waits for ${describeHoldingRun(ahead)}`, getHoldUpAdvice(ahead)) };
   if (rollback !== undefined) return { kind: 'replace', run, rollback };
-  return handover === undefined ? { kind: 'resume', run } : { kind: 'hand-over', run, handover };
+  if (handover !== undefined) return { kind: 'hand-over', run, handover };
+  if (run.isCancelOnly !== true) return { kind: 'resume', run };
+  // A run that would go on by itself must not leave its guests away or stopped.
+  return run.phase === 'paused' && trigger.kind === 'operator'
+    ? { kind: 'refuse', finding: describeCancelOnly(run) }
+    : { kind: 'cancel', run };
+}
+
+function describeCancelOnly({ run, version }: RunState): Finding {
+  return createLockFinding(
+    `run ${run} cannot be resumed, because proxroll ${version} has begun it`,
+    rich`undo its temporary changes: ${cmd`proxroll cancel`}; the next run does the remaining work`,
+  );
 }
 
 function decideWithoutRun(request: StartRequest, { isHandoverInterrupted, staleRun }: StartFacts): StartAction {

@@ -160,8 +160,7 @@ async function limitToRequestedTargets(runtime: Runtime, options: RunOptions): P
 }
 
 async function continueRun(base: Runtime, options: RunOptions, run: RunState, mode: 'resume' | 'begin'): Promise<RunExecutionResult> {
-  // The earliest journals do not record `--stage`, which the service then gets from the run's saved request.
-  const spec = specifyStoredRun({ stages: options.stages, ...run });
+  const spec = specifyStoredRun(run);
   return resumeRun(await setUpRun(base, spec, options.trigger, run), options, run, mode);
 }
 

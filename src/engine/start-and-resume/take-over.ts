@@ -16,7 +16,6 @@ import type { Finding } from '../../model/run/finding.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';
 import { formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';
 import { isReportedAsStopping } from '../../model/run/temporary-change.ts';
-import { planLayout, toStored } from '../../model/stored-names.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findCompletedHandover, type RunState } from '../journal/run-state.ts';
 import { generateRunId, listRuns, readResumeMarker, readRun, writeFileToRunDirectory } from '../stored-runs/stored-runs.ts';
@@ -113,7 +112,7 @@ export async function beginRunAfterHandover(
     settings: listRunSettings(applyRunSpec(runtime, specifyIntervention({ kind: 'node-rollback', rollback }))),
   };
   const journal = await beginJournal(runtime, began, options.onEvent);
-  await writeFileToRunDirectory(store, run, 'plan.json', toStored(plan, planLayout));
+  await writeFileToRunDirectory(store, run, 'plan.json', plan);
   await journal.record({ type: 'plan.made', plan });
   await options.onReplaced?.(replaced);
   return journal.state;

@@ -1,6 +1,6 @@
 /**
  * Runs and saved plans share one counter, which orders them whatever the clock said. It never goes back, but it skips ahead to the time in
- * milliseconds. The runs and plans of earlier releases, which have only a time, therefore fit in.
+ * milliseconds. A run or plan that has only a time therefore fits in.
  */
 import type { StateStore } from '../../ports/store.ts';
 import { getJournalPath } from '../journal/journal.ts';

@@ -3,15 +3,14 @@
  * instead. Each schedule has its own record, so that a nightly run does not hide why a monthly one was refused.
  */
 import { z } from 'zod';
+import { readJsonFile } from '../state-files/json-file.ts';
 import type { RunTrigger } from '../../gates/admission/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
-import { maskOldDocument } from '../../compat/old-documents.ts';
-import { fromStored, lastStartLayout, toStored } from '../../model/stored-names.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { defaultScheduleName, getScheduleFilePath, listStoredScheduleNames } from '../../model/schedules/run-schedule.ts';
 import type { MissedStart } from '../../model/schedules/schedule-status.ts';
-import { addCommandRanges, restoreCommands, richTextSchema } from '../../model/text/command-ranges.ts';
+import { addCommandRanges, richTextSchema } from '../../model/text/command-ranges.ts';
 
 const getPath = (schedule: string): string => getScheduleFilePath(schedule, 'last-start.json');
 
@@ -49,7 +48,7 @@ export async function saveLastStartAttempt(
   await ignoreDiskFullError(
     store.write(
       getPath(schedule),
-      `${JSON.stringify(addCommandRanges(toStored({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) }, lastStartLayout)))}\n`,
+      `${JSON.stringify(addCommandRanges({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) }))}\n`,
     ),
   );
 }
@@ -59,14 +58,7 @@ export async function saveLastStartAttempt(
  * record.
  */
 export async function readLastStartAttempt(store: StateStore, schedule = defaultScheduleName): Promise<LastRunStartAttempt | undefined> {
-  const text = await store.read(getPath(schedule));
-  if (text === undefined) return undefined;
-  try {
-    return maskOldDocument(lastStartSchema.safeParse(fromStored(restoreCommands(JSON.parse(text)), lastStartLayout)).data, text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  return readJsonFile(store, getPath(schedule), lastStartSchema);
 }
 
 /** Returns the most recent record of any schedule. If the service is waiting to start a run, that is its record. */

@@ -1,7 +1,6 @@
 /** Stores when each node was last patched, how long its updates have been pending, and when a run last succeeded. */
 import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { patchDatesSchema } from '../../model/records/machine-record.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { getRunCounter } from './counter.ts';
 import type { RunState } from '../journal/run-state.ts';
@@ -9,7 +8,7 @@ import { listRuns, readRun } from './stored-runs.ts';
 import { getRunOutcome } from '../outcome/outcome.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 
-/** The counter of the run that a time comes from. Releases up to 0.4.0 did not store it. */
+/** The counter of the run that a time comes from. */
 const runCounter = z.number().optional();
 
 const nodeHistorySchema = z.object({
@@ -28,17 +27,16 @@ const historySchema = z.object({
   /** When each schedule was first seen, so that one which never runs becomes stale too. */
   schedulesSinceMs: z.record(z.string(), z.number()).optional(),
   nodes: z.record(z.string(), nodeHistorySchema).default({}),
-  /** Releases up to 0.7.0 wrote this. It is only read to migrate the machine records. */
-  machines: z.record(z.string(), patchDatesSchema.loose()).optional(),
 });
 
 export type MetricsHistory = z.infer<typeof historySchema>;
 
 const historyPath = 'metrics.json';
 
+/** Keeps unknown fields, which may still await their conversion. */
 export async function readMetricsHistory(store: StateStore): Promise<MetricsHistory> {
   try {
-    const parsed = historySchema.safeParse(JSON.parse((await store.read(historyPath)) ?? '{}'));
+    const parsed = historySchema.loose().safeParse(JSON.parse((await store.read(historyPath)) ?? '{}'));
     return parsed.success ? parsed.data : { nodes: {} };
   } catch (error) {
     if (error instanceof SyntaxError) return { nodes: {} };
@@ -95,7 +93,7 @@ function countsForCluster({ targets, schedule, plan }: RunState): boolean {
 /** Returns a positive number if something that happened in this run came after a stored time, even if the clock was ahead back then. */
 function compareWithStored(state: RunState, atMs: number, storedMs = 0, storedCounter?: number): number {
   if (storedCounter !== undefined) return getRunCounter(state) - storedCounter || atMs - storedMs;
-  // Only a run that is newer than the releases without a counter can have a counter of its own.
+  // A run with a counter is newer than any time without one.
   return state.counter === undefined ? atMs - storedMs : 1;
 }
 

@@ -1,5 +1,6 @@
 /** Decides which runs `keep_runs` and `keep_days` delete, and deletes them. */
 import { z } from 'zod';
+import { formerKeepRuns } from '../../upgrade/run-retention.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import { readJsonFile } from '../state-files/json-file.ts';
 import type { RunHeader } from './run-header.ts';
@@ -15,9 +16,6 @@ export interface RunRetention {
 
 const deletionsPath = 'deleted-runs.json';
 const deletionsSchema = z.object({ untilMs: z.number().min(0).max(8.64e15) });
-
-/** By default, releases up to 0.8.0 kept this many runs of a schedule, and they did not record what they deleted. */
-const formerKeepRuns = 100;
 
 /** Returns the time until which runs with work may have been deleted. The oldest stored run does not show that, because some stay longer. */
 export async function readRunsDeletedUntilMs(store: StateStore): Promise<number | undefined> {

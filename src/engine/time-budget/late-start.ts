@@ -16,7 +16,6 @@ import { listChangedNodes } from '../outcome/changed-nodes.ts';
 
 export const maxStartDelayHours = 4;
 
-/** Releases up to 0.10.0 did not record the schedule's time. */
 export function getScheduledTimeMs({ dueAtMs, beganAtMs }: RunState): number {
   return dueAtMs ?? beganAtMs;
 }

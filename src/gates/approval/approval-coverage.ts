@@ -7,7 +7,6 @@ import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { limitPossibleRestarts } from '../../model/plan/possible-restarts.ts';
-import { addHookCommandHashes } from '../../model/hooks/hook-secrets.ts';
 import { listPlanWidenings, type PlanComparison, type PlanWidening } from './plan-differences.ts';
 import { isDisruptionCovered, listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../model/run/node-limit.ts';
@@ -94,12 +93,7 @@ export function hasWorkDespiteLimit(full: Plan, reduced: Plan): boolean {
 }
 
 function listUnapprovedWidenings(approved: Plan, plan: Plan, config: ApprovalSettings): readonly PlanWidening[] {
-  // Release 0.4.0 saved the commands of hooks with secrets that are masked now.
-  const withHashes = (one: Plan): Plan => ({ ...one, hooks: one.hooks?.map(addHookCommandHashes) ?? [] });
-  const widenings = listPlanWidenings(
-    { admitted: withHashes(approved), revised: withHashes(limitPossibleRestarts(plan, approved)), config },
-    'start',
-  );
+  const widenings = listPlanWidenings({ admitted: approved, revised: limitPossibleRestarts(plan, approved), config }, 'start');
   return [
     ...widenings.filter(({ kind }) => kind === 'scope'),
     ...widenings.filter(({ kind }) => kind === 'packages' && config.on_repository_change !== 'continue'),

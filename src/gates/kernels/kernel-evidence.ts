@@ -29,16 +29,14 @@ export function addKernelEvidence(cluster: ClusterState, config: Config, isInRun
   const listEvents = (record: KernelRecord): readonly KernelEvent[] => {
     const host = cluster.nodes.find(({ name }) => name === record.node)?.host;
     if (host?.answered !== true || !host.facts.kernel.known) return [];
-    const { bootId, kernelErrors } = host.facts;
-    const read = bootId.known && kernelErrors.known ? [{ type: 'log-read', bootId: bootId.value } as const] : [];
+    const { bootId } = host.facts;
     const isOfUnfinishedRun = holder?.run === record.run;
     const { running, expected } = host.facts.kernel.value;
     const isLeaving = [running, expected].some((kernel) => compareVersions(kernel, record.kernel) < 0);
-    if ((isOfUnfinishedRun && record.stage !== 'verified') || (isLeaving && !rejections.known)) return read;
+    if ((isOfUnfinishedRun && record.stage !== 'verified') || (isLeaving && !rejections.known)) return [];
     const forAllMachines = valueOrDefault(rejections, []).filter(({ machine }) => machine === undefined);
-    if (isLeaving && isKernelRejected(forAllMachines, record.node, record.kernel)) return [...read, { type: 'rolled-back' }];
-    if (running !== record.kernel)
-      return [...read, { type: 'judged', failure: findReturnToOlderKernel(record, getCurrentBoot(host.facts)) }];
+    if (isLeaving && isKernelRejected(forAllMachines, record.node, record.kernel)) return [{ type: 'rolled-back' }];
+    if (running !== record.kernel) return [{ type: 'judged', failure: findReturnToOlderKernel(record, getCurrentBoot(host.facts)) }];
     // An administrator who swaps a disk or a card in a drained node causes kernel errors.
     const isLeftToOthers = (isInRun && isOfUnfinishedRun) || holder?.manualNode === record.node;
     const problems = watched.filter((other) => other.record === record && !isLeftToOthers).flatMap(({ verdict }) => verdict.problems);
@@ -48,7 +46,7 @@ export function addKernelEvidence(cluster: ClusterState, config: Config, isInRun
     const isProven =
       isClean && record.failure?.guests === undefined && hasRunLongEnough(host.facts) && isKernelAwaited(record, cluster, config);
     const proof = isProven && bootId.known ? [{ type: 'proven', bootId: bootId.value } as const] : [];
-    return [...read, ...excuse, ...proof, { type: 'running' }, { type: 'judged', failure: toKernelFailure(lasting) }];
+    return [...excuse, ...proof, { type: 'running' }, { type: 'judged', failure: toKernelFailure(lasting) }];
   };
   return listKernelRecords(cluster).map((record) => listEvents(record).reduce(advanceKernelRecord, record));
 }

@@ -2,14 +2,12 @@
  * The one place where a kernel's record changes, and where a node's problems and a run's pauses become a failure of its kernel. Most
  * problems are judged again each time, so a repair ends them. Faults and crashes are stored, because a reboot would hide them.
  */
-import { isKernelFault } from '../../model/kernels/kernel-faults.ts';
 import { listNewKernelErrors } from '../../model/kernels/kernel-messages.ts';
 import type { NodeHealthArea, NodeProblem } from '../../model/cluster/node-health.ts';
 import { noRun, type KernelFailure, type KernelRecord } from '../../model/kernels/update-trials.ts';
 import type { NodeHealthBaseline } from '../../model/plan/step.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
-import { parseOldKernelErrors } from '../../compat/health-texts.ts';
 
 const maxErrors = 500;
 
@@ -29,7 +27,7 @@ export type KernelEvent =
   /** The administrator has accepted the kernel's failure. */
   | { readonly type: 'released' }
   /** The node has passed its turn on the kernel, its kernel log has been read in this boot, or this boot has worked for days. */
-  | { readonly type: 'verified' | 'log-read' | 'proven'; readonly bootId: string }
+  | { readonly type: 'verified' | 'proven'; readonly bootId: string }
   /** The node runs the kernel, a rollback takes it back, or the node gets another one. */
   | { readonly type: 'running' | 'rolled-back' | 'superseded' };
 
@@ -38,8 +36,6 @@ export function advanceKernelRecord(record: KernelRecord, event: KernelEvent): K
   switch (event.type) {
     case 'judged':
       return withFailure(chooseFailure(record.failure, event.failure));
-    case 'log-read':
-      return withFailure(dropHarmlessErrors(record.failure, event.bootId === record.bootId));
     case 'proven':
       return record.provenBootId === event.bootId ? record : { ...record, provenBootId: event.bootId };
     case 'shut-down':
@@ -98,17 +94,6 @@ function chooseFailure(old: KernelFailure | undefined, next: KernelFailure | und
   const detail = old === undefined || hasReturned || old.cause === next.cause ? next.detail : `${next.detail}; earlier: ${old.detail}`;
   const { silentAtMs: _silentAtMs, ...lasting } = next;
   return { ...(old === undefined ? next : lasting), detail: toSingleLine(detail, maxReasonLength) };
-}
-
-/**
- * Releases up to 0.6.0 stored any new error as a failure, and kept only a sentence with the first three. The others can be judged again
- * only while the node still has the log of that boot.
- */
-function dropHarmlessErrors(failure: KernelFailure | undefined, isSameBoot: boolean): KernelFailure | undefined {
-  const old = failure?.cause === 'errors' ? parseOldKernelErrors(failure.detail) : undefined;
-  if (old === undefined || old.errors.some(isKernelFault) || (!isSameBoot && old.hasMore)) return failure;
-  const { otherDamage } = old;
-  return otherDamage === undefined ? undefined : { cause: 'unhealthy', detail: otherDamage };
 }
 
 /** How each cause shows in the verdict on a node, and in a pause of its turn. The gravest comes first. */

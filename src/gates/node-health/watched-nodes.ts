@@ -141,7 +141,7 @@ function runsOlderKernel(node: NodeFacts, kernel: string): boolean {
   return running !== undefined && compareVersions(running, kernel) < 0;
 }
 
-/** Releases up to 0.5.0 stored no baseline with a kernel, so only what needs none can be judged. */
+/** Without a baseline, only what needs none can be judged. */
 function keepOnlyBoots({ problems, warnings }: NodeHealthVerdict): NodeHealthVerdict {
   return {
     problems: problems.filter(({ area }) => area === 'boot' || area === 'membership'),

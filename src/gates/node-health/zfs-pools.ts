@@ -13,7 +13,7 @@ export function comparePools(question: NodeHealthQuestion, readings: NodeReading
  */
 function listUnhealthyPools(question: NodeHealthQuestion, { zfs }: NodeReadings): readonly Difference[] {
   const { node, moment, baseline, mayHaveRebooted } = question;
-  // Releases up to 0.5.0 did not record the degraded pools, but never rebooted a node that had one. A drain may have been meant to repair one.
+  // A baseline without that list counts only until a reboot. A drain may have been meant to repair a pool.
   const wasDegraded = (pool: ZfsPoolFacts) =>
     moment !== 'undrain' && lacksOnlyRedundancy(pool) && (baseline.degradedPools?.includes(pool.name) ?? !mayHaveRebooted);
   return compareReading('pool', zfs, (health) => {

@@ -32,7 +32,7 @@ export function canRollBackPastSnapshot(plugin: string, hasVolumeChains: boolean
 export type SaveProgress =
   /** The save has not begun. `limitMs` is the time for which it may keep the guest stopped. */
   | { readonly state: 'planned'; readonly save: AssessedSave; readonly limitMs: number }
-  /** Only a save that release 0.10.0 or an older one has made can have left something out. */
+  /** `leftOut` comes from the journal of the save. */
   | {
       readonly state: 'made';
       readonly leftOut: readonly string[];

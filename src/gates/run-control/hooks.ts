@@ -1,15 +1,7 @@
 /** Decides which hooks apply to a machine, whether a hook's program can be trusted, and what the result of a command means for the run. */
 import type { HookConfig } from '../../config/sections/hooks.ts';
 import { matchGuestSelector, parseGuestSelector } from '../../model/guest-selectors/selector.ts';
-import type { Plan } from '../../model/plan/plan.ts';
-import {
-  getHookSubjectId,
-  hookRetryExitCode,
-  wholeRunSubject,
-  type HookExecution,
-  type HookResult,
-  type HookSubject,
-} from '../../model/hooks/hook.ts';
+import { getHookSubjectId, hookRetryExitCode, type HookExecution, type HookResult, type HookSubject } from '../../model/hooks/hook.ts';
 import type { ResolvedPath } from '../../model/resolved-path.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
@@ -30,13 +22,12 @@ export function doesHookApply({ for: scope, only }: Pick<HookConfig, 'for' | 'on
 }
 
 /**
- * Returns whether a run calls the hooks with `for: run`. A drain does not, because they would take it for a patch run. Release 0.4.0 did
- * call them, and such a drain finishes as it was planned, so that each hook gets its final outcome.
+ * Returns whether a run calls the hooks with `for: run`. A drain does not, because they would take it for a patch run.
  *
  * @param manualNode - The node that the run drains for manual maintenance, if any.
  */
-export function callsWholeRunHooks(manualNode: string | undefined, plan: Pick<Plan, 'hooks'> | undefined): boolean {
-  return manualNode === undefined || plan?.hooks?.some(({ subjects }) => subjects.includes(wholeRunSubject.title)) === true;
+export function callsWholeRunHooks(manualNode: string | undefined): boolean {
+  return manualNode === undefined;
 }
 
 export type HookVerdict = 'proceed' | 'retry' | 'stop';

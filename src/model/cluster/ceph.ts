@@ -5,7 +5,6 @@ import type { NodeFacts } from './node.ts';
 /** `externalFailure` is set if `ceph.conf` describes a Ceph on other machines that could not be queried, and says why. */
 export type CephFacts = { readonly kind: 'absent'; readonly externalFailure?: string } | PresentCephFacts;
 
-/** The optional fields are missing in data saved by older releases. */
 export interface PresentCephFacts {
   readonly kind: 'present';
   readonly health: string;

@@ -1,6 +1,5 @@
 /**
- * Defines the data that is collected about one node. An optional field is undefined if it was not queried or if an older release saved the
- * data.
+ * Defines the data that is collected about one node. An optional field is undefined if it was not queried.
  */
 import type { BackupServerTask, TaskFacts } from './task.ts';
 import type { BackupAttempt, GuestCreationOrRemoval } from '../guests/backup.ts';
@@ -106,7 +105,6 @@ export interface HostFacts {
   /** The state of DRBD, multipath and GlusterFS. It is missing if the node uses none of them. */
   readonly redundancy?: QueryResult<readonly RedundantStorageFacts[]>;
   readonly failedUnits: QueryResult<readonly string[]>;
-  /** It is missing in what releases up to 0.7.0 have stored. */
   readonly restartingUnits?: QueryResult<readonly RestartingUnit[]>;
   /** The result of `systemctl is-active` for each of the node's essential units. */
   readonly services: QueryResult<Readonly<Record<string, string>>>;

@@ -5,12 +5,7 @@ import type { CveFix, CveFixState } from '../inventory/inventory.ts';
 import { stripArchitecture } from '../packages/package-set.ts';
 import { compareVersions } from '../packages/version.ts';
 import type { QueryResult } from '../query-result.ts';
-import {
-  findRunningKernelPackage,
-  isKernelSourceWithoutKernel,
-  type InstalledSourceVersions,
-  type SourceUpdateCves,
-} from './source-updates.ts';
+import { findRunningKernelPackage, type InstalledSourceVersions, type SourceUpdateCves } from './source-updates.ts';
 
 /** The facts about one machine that show which code is on disk and which is in use. */
 export interface CodeInUseFacts {
@@ -87,8 +82,6 @@ export function advanceCveFixes(
     return { ...fix, sinceMs: earlier?.sinceMs ?? fix.sinceMs };
   });
   const others = previous.flatMap((fix): readonly CveFix[] => {
-    // Release 0.4.0 recorded a kernel's CVEs as fixed by its headers.
-    if (isKernelSourceWithoutKernel({ ...fix, source: fix.package })) return [];
     const successors = offered.filter((other) => other.package === fix.package);
     if (successors.some(({ version }) => version === fix.version)) return [];
     const state = facts === undefined ? fix.state : getCveFixState(fix, facts);

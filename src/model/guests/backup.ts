@@ -4,7 +4,7 @@ import type { QueryResult } from '../query-result.ts';
 
 /** The outcome of a guest's backup, from the logs of the node that ran it. It does not prove that the backup still exists. */
 export interface BackupAttempt {
-  /** The VMID of the guest. Version 0.3.0 did not record it for backup jobs that did not list their guests. */
+  /** The VMID of the guest. */
   readonly vmid?: number;
   /** Says whether the guest is a VM or a container. It is undefined for a failed backup, because the task list gives only the VMID. */
   readonly kind?: GuestKind;

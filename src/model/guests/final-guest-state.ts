@@ -32,14 +32,8 @@ export interface GuestInUnexpectedState {
   readonly why: string;
 }
 
-/**
- * Version 0.3.0 and earlier had no `placedByHa` field. Their journals mark a guest that the HA manager placed with this text in the `why`
- * field.
- */
-const legacyPlacedByHaReason = 'the HA manager has it there';
-
-export function needsNoAction({ placedByHa, onNewerRelease, why }: GuestInUnexpectedState): boolean {
-  return onNewerRelease ?? placedByHa ?? why === legacyPlacedByHaReason;
+export function needsNoAction({ placedByHa, onNewerRelease }: GuestInUnexpectedState): boolean {
+  return onNewerRelease ?? placedByHa ?? false;
 }
 
 /**

@@ -51,7 +51,7 @@ export interface GuestFacts {
 }
 
 export interface ReplicaFacts {
-  /** The ID of the replication job, such as `101-0`. It is missing in data that 0.3.0 or an earlier release saved. */
+  /** The ID of the replication job, such as `101-0`. */
   readonly job?: string;
   readonly target: string;
   /** The time of the last sync in seconds since the epoch, or 0 if it has never synced. */

@@ -7,7 +7,7 @@ import type { AgentAddress } from './interface-address.ts';
 /** The probe that runs commands inside a machine. This name is stored in journals, so it must not change. */
 export const shellProbe = 'its shell';
 
-/** Records what worked before the run disrupted a machine. Only that has to work afterwards. Releases up to 0.4.0 stored only the probes. */
+/** Records what worked before the run disrupted a machine. Only that has to work afterwards. */
 export interface HealthBaseline extends ServedResources {
   /** The guest's `uid`, if it had one. */
   readonly uid?: string;

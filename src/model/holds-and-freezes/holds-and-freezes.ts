@@ -1,8 +1,8 @@
 /**
  * A hold file excludes a machine from runs. It has a reason and an optional expiry time.
  *
- * A file that proxroll has written may have several periods, separated by empty lines, and each may begin later. Releases up to 0.7.0 read
- * only the first `until:` line. The period that ends last therefore comes first, so that they hold too long rather than too briefly.
+ * A file that proxroll has written may have several periods, separated by empty lines, and each may begin later. The one that ends last
+ * comes first.
  */
 import { toSingleLine } from '../text/untrusted-text.ts';
 import { parseDateTime } from '../time/point-in-time.ts';

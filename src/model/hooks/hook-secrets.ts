@@ -2,7 +2,6 @@
  * Keeps a hook's arguments out of plans and journals. A run takes the command that it executes from the configuration. A plan identifies a
  * masked command by its hash, so that an approval still covers exactly one command.
  */
-import { omitUndefined } from '../omit-undefined.ts';
 import { hashArgv, toPublicArgv } from '../secrets/public-form.ts';
 import { secretPlaceholder } from '../secrets/redact.ts';
 import type { HookPhase, PlannedHook } from './hook.ts';
@@ -11,7 +10,7 @@ export function isHookCommandMasked(command: readonly string[]): boolean {
   return command.some((word) => word.includes(secretPlaceholder));
 }
 
-/** A hook without arguments is returned as it is, so its plan has the digest that it had in release 0.4.0. */
+/** A hook without arguments is returned as it is. */
 export function maskPlannedHook(hook: PlannedHook): PlannedHook {
   return (['before', 'after'] as const).reduce((result, phase): PlannedHook => {
     const masked = toPublicArgv(hook[phase] ?? []);
@@ -23,10 +22,6 @@ export function maskPlannedHook(hook: PlannedHook): PlannedHook {
 export function hashHookCommand(hook: PlannedHook | undefined, phase: HookPhase): string | undefined {
   if (hook?.[phase] === undefined) return undefined;
   return hook[`${phase}Sha256`] ?? hashArgv(hook[phase]);
-}
-
-export function addHookCommandHashes(hook: PlannedHook): PlannedHook {
-  return { ...hook, ...omitUndefined({ beforeSha256: hashHookCommand(hook, 'before'), afterSha256: hashHookCommand(hook, 'after') }) };
 }
 
 /** Returns what stands for a command in a plan's digest. */

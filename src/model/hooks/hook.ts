@@ -75,7 +75,7 @@ export interface PlannedHook {
   readonly beforeSha256?: string;
   readonly afterSha256?: string;
   readonly subjects: readonly string[];
-  /** The node on which its commands run. Plans of earlier releases lack it. */
+  /** The node on which its commands run. */
   readonly node?: string;
 }
 

@@ -98,7 +98,7 @@ function collectFixes(previous: InventoryRow | undefined, observation: FixObserv
   return { ...history, open: [...open.values()], used: history.used.filter((fix) => !isUndone(fix)) };
 }
 
-/** Takes over the dates that releases up to 0.8.0 stored. */
+/** Takes over the dates that the previous row has elsewhere. */
 function beginFixHistory(previous: InventoryRow | undefined, { reading, tracked }: FixObservation): FixHistory {
   const named = (previous?.cveFixes ?? []).flatMap(({ state, binaries = [], sinceMs }) =>
     state === 'running' ? [] : binaries.map(({ name, version }) => ({ name: getFixName(name), version, firstSeenAtMs: sinceMs })),

@@ -11,9 +11,9 @@ import type { ActiveHold } from '../holds-and-freezes/holds-and-freezes.ts';
 
 export interface Inventory {
   readonly refreshedAtMs: number;
-  /** The name of the cluster or of the standalone node. Release 0.4.0 did not store it. */
+  /** The name of the cluster or of the standalone node. */
   readonly cluster?: string;
-  /** When the machines of the cluster were listed. Release 0.4.0 did not record it. */
+  /** When the machines of the cluster were listed. */
   readonly listedAtMs?: number;
   readonly rows: readonly InventoryRow[];
   /** Why the cluster's guests could not all be listed. If it is set, rows may be missing. */
@@ -57,7 +57,7 @@ export interface InventoryRow {
    */
   readonly hasUpdateCommand?: true;
   readonly cveFixes: readonly CveFix[];
-  /** It is missing until the machine has been read, and in what releases up to 0.8.0 stored. */
+  /** It is missing until the machine has been read. */
   readonly fixHistory?: FixHistory;
   /**
    * Why proxroll does not patch the machine at all: no entry covers it, the configuration excludes it, or proxroll cannot patch its system,

@@ -1,6 +1,6 @@
 /**
  * Decides what a kernel message says about the kernel. Its priority does not: Linux logs a container's memory limit and an absent file
- * server as errors too. The patterns match the masked form, in which `#` stands for any number, because releases up to 0.6.0 stored only that.
+ * server as errors too. The patterns match the masked form, in which `#` stands for any number, because that is what is stored.
  */
 import { maskKernelMessage } from './kernel-messages.ts';
 

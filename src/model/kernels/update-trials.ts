@@ -55,7 +55,7 @@ export interface KernelRecord {
   /** The firmware, microcode and driver packages that came with the kernel, each with its version. */
   readonly companions: readonly string[];
   readonly failure?: KernelFailure | undefined;
-  /** The node's state before the update. Only its latest record has one, and none that 0.5.0 has written. */
+  /** The node's state before the update. Only its latest record has one. */
   readonly baseline?: NodeHealthBaseline | undefined;
   /** The node's problems that the administrator has accepted in that run. */
   readonly acceptedIds?: readonly string[] | undefined;

@@ -105,7 +105,7 @@ export function getDetailsCommand(message: NotificationMessage): string {
   return kind === 'planned' ? `proxroll plan${formatScheduleOption(schedule)}` : 'proxroll status';
 }
 
-/** Puts the paragraphs in the place of the fields. A message that an earlier release has left in the outbox has none, and stays as it is. */
+/** Puts the paragraphs in the place of the fields. A message without any stays as it is. */
 export function toReadableNotification(message: NotificationMessage, form: 'mail' | 'push'): NotificationMessage {
   if (message.plain === undefined) return message;
   const { run: _run, ...titled } = { ...message, outcome: getHeadline(message), facts: [] };

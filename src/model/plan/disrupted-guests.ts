@@ -4,8 +4,8 @@ import type { DisruptedGuest, GuestEvacuation, MachinePlan, NodePlan } from './p
 import { getStepKindWithoutStage } from './step.ts';
 
 /**
- * Lists the guests that are stopped or restarted for this node or machine. Plans saved by 0.4.0 and earlier have no such list, so they
- * cover only the guests that they name elsewhere.
+ * Lists the guests that are stopped or restarted for this node or machine. A plan without that list covers only the guests that it
+ * names elsewhere.
  */
 export function listDisruptedGuests(turn: NodePlan | MachinePlan): readonly DisruptedGuest[] {
   if (turn.disrupts !== undefined) return turn.disrupts;
@@ -17,7 +17,6 @@ export function listDisruptedGuests(turn: NodePlan | MachinePlan): readonly Disr
 function toDisruptedGuests({ vmid, title, method, restarts }: GuestEvacuation): readonly DisruptedGuest[] {
   if (method === 'block') return [];
   if (!evacuationNeedsTargetNode(method)) return [{ vmid, title, effect: 'stop' }];
-  // Plans saved by 0.1.0 lack `restarts`.
   return restarts === true || method.startsWith('restart-') ? [{ vmid, title, effect: 'restart' }] : [];
 }
 

@@ -152,7 +152,7 @@ export interface GuestEvacuation {
   readonly cannotMove?: string;
   /** True if the HA manager would have to move the guest, but no other node can take it. */
   readonly lacksHaTarget?: true;
-  /** True if the guest is restarted. Plans saved by proxroll 0.1.0 do not have this field. */
+  /** True if the guest is restarted. */
   readonly restarts?: true;
   readonly memoryBytes?: number;
 }
@@ -218,7 +218,7 @@ export interface SkipReason {
   readonly why: string;
   /** The parts of `why`, if it includes advice. */
   readonly causes?: readonly Cause[];
-  /** What the user can do to get the machine patched. It is missing if no action is needed, and in plans saved by proxroll 0.1.0. */
+  /** What the user can do to get the machine patched. It is missing if no action is needed. */
   readonly remedy?: RichText;
   /** True if the machine is skipped because it needs nothing. Use {@link isSkippedAsUpToDate} to read it. */
   readonly upToDate?: true;

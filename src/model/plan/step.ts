@@ -187,7 +187,7 @@ export interface MachineStep extends StepBase {
   readonly backup?: PlannedBackup;
   /** Set on a turn's first step: why the guest goes without the snapshot that its settings ask for. */
   readonly withoutSnapshot?: string;
-  /** Set on the snapshot step: who rolls the guest back if its update breaks it. Plans of release 0.6.0 and older do not say. */
+  /** Set on the snapshot step: who rolls the guest back if its update breaks it. */
   readonly rollbackMode?: 'automatic' | 'manual';
   /** Set on the snapshot step if another tool snapshots the guest's ZFS volumes. */
   readonly hasExternalSnapshots?: true;
@@ -304,8 +304,7 @@ export type NodeStepKind = NodeStep['kind'];
 export type StepName = NodeStepKind | MachineStepName;
 
 /**
- * The state of a node before it is patched. The node must return to this state afterwards. Journals from older releases lack the optional
- * fields, which are then not compared.
+ * The state of a node before it is patched. The node must return to this state afterwards. A missing field is not compared.
  */
 export interface NodeHealthBaseline {
   readonly bootId: string;
@@ -316,7 +315,7 @@ export interface NodeHealthBaseline {
   readonly activeServices: readonly string[];
   readonly storages: readonly string[];
   readonly zfsPools?: readonly string[];
-  /** The pools that already lacked redundancy. It is missing if the node has no ZFS, and in the baselines of 0.5.0 and earlier. */
+  /** The pools that already lacked redundancy. It is missing if the node has no ZFS. */
   readonly degradedPools?: readonly string[];
   readonly redundantVolumes?: readonly VolumeBaseline[];
   readonly kernel?: string;

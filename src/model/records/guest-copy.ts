@@ -11,7 +11,7 @@ import { zfsSaveSchema } from '../guests/zfs-save.ts';
  * - `undeletable`: it is proxroll's own, and its deletion has failed.
  * - `unconfirmed`: it looks like proxroll's own, but nothing proves that it may be deleted.
  * - `foreign`: the administrator has made it, or has taken it over.
- * - `held-foreign`: it is the administrator's backup, which a release up to 0.10.0 has protected. The next refresh ends that.
+ * - `held-foreign`: it is the administrator's backup, which still has proxroll's protection. The next refresh ends that.
  */
 const copyStates = ['unchecked', 'kept', 'unprotected', 'undeletable', 'unconfirmed', 'foreign', 'held-foreign'] as const;
 

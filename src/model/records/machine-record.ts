@@ -89,14 +89,14 @@ export const machineRecordSchema = z.object({
   autostartOff: faultSchema.optional(),
   repositoryFault: faultSchema
     .extend({
-      /** What the package manager has reported. Releases up to 0.9.0 did not store it. */
+      /** What the package manager has reported. */
       refreshError: z.string().optional(),
     })
     .optional(),
   /** Set while the machine reaches none of its repositories. */
   outage: faultSchema.optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),
-  /** What turns have installed since the machine has needed a restart; see `unused-updates.ts`. Releases up to 0.9.0 stored no run. */
+  /** What turns have installed since the machine has needed a restart; see `unused-updates.ts`. */
   versionsAwaitingRestart: z
     .array(z.object({ name: z.string(), to: z.string(), run: z.string().optional() }))
     .readonly()

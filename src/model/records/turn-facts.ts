@@ -7,7 +7,7 @@ export const adviceSchema = z.array(z.object({ text: z.string(), command: z.stri
 export const faultSchema = z.object({ code: z.string().optional(), cause: z.string(), advice: adviceSchema, sinceMs: z.number() });
 export type Fault = Readonly<z.infer<typeof faultSchema>>;
 
-/** The parts of the `evidence` beside it. Releases up to 0.9.0 did not store them, so their evidence counts as one symptom. */
+/** The parts of the `evidence` beside it. Without them, the evidence counts as one symptom. */
 const symptomsSchema = z.array(z.string()).readonly().optional();
 
 /** `started` means that the guest was seen to run again, and `started-unchanged` that it is also known to have kept its data. */
@@ -51,7 +51,7 @@ const turnBriefSchema = z.object({
 export type TurnBrief = Readonly<z.infer<typeof turnBriefSchema>>;
 
 const turnFaultSchema = faultSchema.extend({
-  /** The parts of `cause` as data, so whatever replaces that must drop this. Releases up to 0.8.0 did not store it. */
+  /** The parts of `cause` as data, so whatever replaces that must drop this. */
   brief: turnBriefSchema.optional(),
   run: z.string(),
   /** The snapshots and backups from before the turn, oldest first. */
@@ -94,7 +94,7 @@ export const unfinishedWorkSchema = turnFaultSchema.extend({
   isRepositoryFault: z.literal(true).optional(),
   /** True if it repeats a damage that has no `brief` to compare it with. The reader of old records sets it. */
   repeatsOldDamage: z.literal(true).optional(),
-  /** What the package manager reported then. Releases up to 0.8.0 did not store it. */
+  /** What the package manager reported then. */
   refreshError: z.string().optional(),
   /** The checks for which the timer has skipped a node, and what they last found. Each refresh repeats them. */
   obstacle: z

@@ -16,7 +16,7 @@ import { compareVersions } from '../packages/version.ts';
 
 export const updateCommandName = 'update-command';
 
-/** Releases up to 0.6.0 name no author. They also blamed packages for the damage of a command, and for damage that outlasted the rollback. */
+/** An automatic rejection without this author may blame packages for the damage of a command, or for damage that outlasted the rollback. */
 export const automaticRejectionAuthor = 'proxroll';
 
 /** Nothing shows when a command has a new version to install. The margin lets a weekly schedule try it in its next run. */
@@ -184,7 +184,7 @@ export function listReplacedRejections(earlier: readonly Rejection[], failed: Fa
   );
 }
 
-/** The members of a set have the same time. Releases up to 0.6.0 gave each its own, and only the same reason. */
+/** The members of a set have the same time. Those without an author share only their reason. */
 function groupFailedSets(rejections: readonly Rejection[]): readonly FailedSet[] {
   const getId = ({ by, atMs, reason }: Rejection): number | string => (by === automaticRejectionAuthor ? atMs : reason);
   return [...new Set(rejections.map(getId))].map((id) => rejections.filter((member) => getId(member) === id));

@@ -45,7 +45,7 @@ export function prefixCause(prefix: string, cause: Cause): Cause {
 }
 
 export function formatCauseWithoutAdvice({ headline, evidence, preconditions = [] }: Omit<Cause, 'code'>): string {
-  return [evidence === undefined ? headline : `${headline} (${evidence})`, ...preconditions].join('; ');
+  return [(evidence ?? '') === '' ? headline : `${headline} (${evidence})`, ...preconditions].join('; ');
 }
 
 /** Going back to a copy is an option and not the next step, so that advice has no label. */

@@ -1,6 +1,6 @@
 /**
  * The events of a run. The journal, log, status, report, metrics and notifications are all derived from them. Optional fields may be
- * missing in older journals.
+ * missing in a stored journal.
  */
 import type { AcceptedFinding } from './acceptance.ts';
 import type { ApprovalRecord } from './audit.ts';
@@ -56,10 +56,10 @@ export type RunEvent =
       /** The digest of the plan that was approved or confirmed. The run pauses instead of doing more than that plan. */
       readonly approved?: string;
       /**
-       * Set if the systemd timer started the run. It is missing if a user started the run, and in journals written by 0.3.0 and earlier.
+       * Set if the systemd timer started the run. It is missing if a user started the run.
        */
       readonly trigger?: 'timer';
-      /** The schedule's time for which the timer has started the run. It is missing up to 0.10.0. */
+      /** The schedule's time for which the timer has started the run. */
       readonly dueAtMs?: number;
       /** Set if the user in `by` allowed this run to work outside the maintenance windows (`--now`). */
       readonly ignoreWindows?: true;
@@ -85,12 +85,14 @@ export type RunEvent =
       readonly reason?: string;
       /** Set if the run was started with `systemctl start`, which does not reveal its user. */
       readonly isDirectStart?: true;
-      /** The package lists that were refreshed for this run before it began. It is missing if there are none, and up to 0.5.0. */
+      /** The package lists that were refreshed for this run before it began. It is missing if there are none. */
       readonly refreshed?: readonly CompletedListRefresh[];
       /** The settings that differ from their defaults, formatted for display. */
       readonly settings?: readonly string[];
-      /** The VMIDs and names in the configuration's entries that may protect a guest. It is missing if there are none, and up to 0.4.0. */
+      /** The VMIDs and names in the configuration's entries that may protect a guest. It is missing if there are none. */
       readonly protectedGuests?: readonly string[];
+      /** Set on reading a journal that lacks facts which the steps need. Its run can be cancelled, but not resumed. */
+      readonly isCancelOnly?: true;
       /** The runs that were paused when this one began. */
       readonly pausedRuns?: readonly string[];
     }
@@ -248,7 +250,7 @@ export type RunEvent =
       readonly down?: true;
       /** The guest was still running when the shutdown command timed out, and may still shut down later. */
       readonly mayStop?: true;
-      /** True if the node on which the guest was to run may have caused the failure. Up to 0.5.0 it is never set. */
+      /** True if the node on which the guest was to run may have caused the failure. */
       readonly isTargetSuspect?: true;
     }
   /**
@@ -378,7 +380,7 @@ export type RunEvent =
     }
   /**
    * The run ended early. If `refused` is set, the run was not cancelled by a user; its plan was rejected, and `refused` gives the reason.
-   * `unfinished` is missing if it would be empty, and in journals of 0.4.0 and older.
+   * `unfinished` is missing if it would be empty.
    */
   | {
       readonly type: 'run.abandoned';
@@ -419,11 +421,11 @@ export type RunEventPayload<T extends RunEvent['type']> = Omit<Extract<RunEvent,
 export interface MachinePatchFailure {
   readonly why: string;
   readonly undone: string;
-  /** Both texts as data. It is missing up to 0.8.0. */
+  /** Both texts as data. */
   readonly causes?: readonly [why: Cause, undone: Cause];
 }
 
-/** The node that an HA guest is on when a drain or return ends. Up to 0.5.0, this is the only record of the HA manager's moves. */
+/** The node that an HA guest is on when a drain or return ends. */
 export interface HaManagedGuest extends GuestIdentity {
   readonly on: string;
 }

@@ -30,7 +30,7 @@ export interface GuestRollback {
   readonly runs: readonly string[];
   /** What those runs have upgraded, with the `update` command as one of the updates. */
   readonly updates: readonly PackageChange[];
-  /** The versions that later runs leave out. Releases up to 0.9.0 did not store it, and suspected all `updates`. */
+  /** The versions that later runs leave out. If it is missing, those are all `updates`. */
   readonly suspects?: readonly PackageChange[];
   readonly skipsSave?: true;
   /** The run whose unfinished restore this one ends. It neither saves nor restores anything anew. */

@@ -1,6 +1,6 @@
 /** Describes the named schedule that a plan or a run belongs to. */
 
-/** The name of the schedule that the top-level keys describe. Plans and runs that record no schedule use its settings. */
+/** The name of the schedule that uses the top-level settings. Plans and runs that record no schedule use its settings. */
 export const defaultScheduleName = 'default';
 
 /**
@@ -51,7 +51,7 @@ export async function listStoredScheduleNames(store: { list(folder: string): Pro
   return [defaultScheduleName, ...(await store.list(schedulesFolder))];
 }
 
-/** Returns where a schedule keeps a file in the state directory. The default schedule uses the paths of earlier releases. */
+/** Returns where a schedule keeps a file in the state directory. */
 export function getScheduleFilePath(schedule: string, file: string): string {
   return schedule === defaultScheduleName ? file : `${schedulesFolder}/${schedule}/${file}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Stores the commands of marked texts. Each text remains a string, which earlier releases can read. The document's field `commandRanges`
- * says where its commands begin and end: `{ "findings.0.next": [[9, 22]] }`.
+ * Stores the commands of marked texts. Each text remains a string. The document's field `commandRanges`
+ * says where its commands begin and end: `{ "findings.0.advice": [[9, 22]] }`.
  */
 import { z } from 'zod';
 import { fromTextParts, isRichText, MarkedText, type RichText, type TextPart } from './rich-text.ts';

@@ -26,7 +26,6 @@ export interface ClockStamp extends KernelUptime {
 
 export interface ClockReading {
   readonly atMs: number;
-  /** It is missing in journals of 0.4.0 and older. */
   readonly stamp?: ClockStamp | undefined;
 }
 

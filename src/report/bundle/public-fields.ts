@@ -1,8 +1,8 @@
 /**
- * Says what the bundle may keep of each field of a run's JSON files, by the stored names of all releases. A string in a field that is
+ * Says what the bundle may keep of each field of a run's JSON files, by their names in the code. A string in a field that is
  * not listed here is private. A field that `source-words.ts` does not know either loses its name and its whole value.
  */
-import { storedNames } from '../../model/stored-names.ts';
+import { storedNames, toCurrentFieldName } from '../../upgrade/field-names.ts';
 import { getSourceWords } from './source-words.ts';
 import { splitAtSpaces } from './tokens.ts';
 
@@ -28,18 +28,18 @@ const fieldsByClass: Readonly<Record<Exclude<FieldClass, 'private'>, string>> = 
   code: `
     affinity agent balancer cause check code codename component content cpuType crmState effect flags freeze guest health hold how
     kind ceph.checks lock lrmMode lrmState microcode mutedChecks osds outcome packageManager phase plugin policy purpose quickBoots
-    rebootOnly ha.requested services.requested loan.requested run severity stage stages state suite trigger type use way word condition
+    rebootOnly ha.requested services.requested change.requested run severity stage stages state suite trigger type use method word condition
     unknownGroups volumes.key mapped.key needs.key services.* series.* groupFlags.* bootOnce.by trial.by steps.by insteadOf.by cves
     daemons.id cephDaemons.id dataServer retention.reason rollbackMode skips failedReplicationJobs`,
   message: `
-    added answers awaited brokenMachines rolledBackMachines rollbackLimit byHand cannotMove corosyncLinks detail dpkgAudit failure gets kernelErrors left lift next note origin outstanding
-    precondition probes problem rebootReasons refused seen stays takesBack undone unheard unknownBecause unseen wave what why withoutSave
+    added answers awaited brokenMachines rolledBackMachines rollbackLimit byHand cannotMove corosyncLinks detail dpkgAudit failure plannedWork kernelErrors left remedy advice note origin outstanding
+    precondition probes problem rebootReasons refused evidence stays takesBack undone noContactReason unknownBecause uncheckedReason wave headline why withoutSave
     withoutSnapshot sizeUnknownBecause undoes.description condition.pools condition.root condition.storages shutdownFallbacks.* uri
     findings.id findings.subject accepted.id acceptable.id acceptable.subject remembered.pools remembered.root remembered.storages
     opensIn preconditions steps.damage unrelatedDamage unrelatedDamage.items`,
   step: 'step steps.id precheck.id lateRestart.id back.id',
   setting: 'settings',
-  node: 'manualNode only ownNode peers nodes.name limit.nodes tracks.node',
+  node: 'manualNode only ownNode peers nodes.name limit.nodes nodePlans.node',
   package: `
     aptHolds changedSinceBoot chosen except keptBack loadedDrivers package packages phased rebootRequired removals unusedFixes
     ${listQualified(packageLists, 'name')}`,
@@ -59,7 +59,7 @@ const mapFields: ReadonlySet<string> = new Set(
     shutdownFallbacks storageServers unknownStorageTypes versions vmProcesses`),
 );
 
-/** No type of the model declares these fields: steps remember them for a resumption, or only earlier releases wrote them. */
+/** No type of the model declares these fields: steps remember them for a resumption, or only stored journals have them. */
 const undeclaredFields = `
   below containers defaults fingerprint first hadPatience hostMs interfaces keptConffiles lasting needsRestart outdated programs ran
   replies resolves shown started stores troubles ephemeralListeners linkAddresses udpListeners udpOwners udpPorts
@@ -73,11 +73,9 @@ export interface FieldPosition {
   readonly field: string;
 }
 
-const storedNameByField: ReadonlyMap<string, string> = new Map(Object.entries(storedNames));
-
 /** A field has the same class under its name in the code and under its stored name. */
 export function classifyField(position: FieldPosition): FieldClass {
-  const [parent = '', field = ''] = [position.parent, position.field].map((name) => storedNameByField.get(name) ?? name);
+  const [parent = '', field = ''] = [position.parent, position.field].map((name) => toCurrentFieldName(name));
   return classByField.get(`${parent}.${field}`) ?? classByField.get(field) ?? 'private';
 }
 

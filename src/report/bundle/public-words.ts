@@ -1,4 +1,5 @@
 /** Lists the words that say nothing about a site. A message or log in the bundle loses every other word. */
+import { retiredWords } from '../../upgrade/retired-words.ts';
 import { getSourceWords } from './source-words.ts';
 import { splitAtSpaces } from './tokens.ts';
 
@@ -23,12 +24,6 @@ const toolWords = `
   bookworm-security bookworm-updates trixie-security trixie-updates debian-security stable-security oldstable-security stable-updates
   wait_for_agent_lock lost_agent_lock quorate x86-64-v2-aes x86-64-v3 x86-64-v4 kvm64 images rootdir vztmpl snippets main contrib following deb.debian.org
   /usr/bin/apt-get /usr/bin/dpkg`;
-
-/** Only the messages of earlier releases have these words. */
-const retiredWords = `
-  /dev/stdin /issue /prove /run/openrc/started anew apk-refresh apk-upgrade best by-repository creation del dnf-refresh dnf-upgrade
-  enabled-runtime estimates excluding hour journals list-unit-files maintainer milliseconds not-undone numeric observation plannedwork
-  probes proxroll_hook rc-service repeats retrieve saves secrets ssh-copy-id unattended unrecorded-kill year`;
 
 let fixedWords: ReadonlySet<string> | undefined;
 

@@ -9,7 +9,7 @@ import { listWords } from './tokens.ts';
 
 const guestTitlePattern = /\b(?:vm|ct) (\d{3,9}) \(([^()]{1,255})\)/g;
 
-/** A message quotes a hold file from here to its end. Releases up to 0.3.0 wrote "in it". */
+/** A message quotes a hold file from here to its end. */
 const holdTextPattern = /(?:\/hold|\/maintenance|\/\S{1,255} (?:says|exists|in it)): ([^]+)/;
 
 /** A longer value is recognised by any three consecutive words, because messages cut texts short. */

@@ -29,7 +29,7 @@ export interface GuestHistoryEntry {
   readonly startedAtMs: number;
   /** The time until proxroll saw the operation finish. It is missing if the operation is still running or was not measured. */
   readonly tookMs?: number;
-  /** `left-to-ha` occurs in journals of older releases, which did not record where the HA manager moved a guest. */
+  /** `left-to-ha` means that the journal does not say where the HA manager moved a guest. */
   readonly end: 'arrived' | 'stayed' | 'under-way' | 'left-to-ha';
   /** The reason why the operation failed. */
   readonly detail?: string;
@@ -45,8 +45,8 @@ export interface GuestHistory {
   readonly memoryBytes?: number;
   readonly operations: readonly GuestHistoryEntry[];
   /**
-   * The node where the guest was last seen. It is missing if the guest was deleted, or if the HA manager moved it and the journal comes
-   * from an older release that did not record the destination.
+   * The node where the guest was last seen. It is missing if the guest was deleted, or if the HA manager moved it and the journal does
+   * not say where.
    */
   readonly on?: string;
   /** The downtime that the run caused. */
@@ -68,7 +68,7 @@ export function buildGuestHistories(state: RunState, entries: readonly JournalEn
   ];
   const known = new Set(events.map(({ vmid }) => vmid));
   const down = new Map(computeGuestDowntimes(state).map((downtime) => [downtime.vmid, downtime]));
-  const all = [...events, ...listLegacyHaEvents(state).filter(({ vmid }) => !known.has(vmid))].sort(
+  const all = [...events, ...listHaMovesWithoutTarget(state).filter(({ vmid }) => !known.has(vmid))].sort(
     (a, b) => a.leg.startedAtMs - b.leg.startedAtMs,
   );
   return [...new Set(all.map(({ vmid }) => vmid))]
@@ -255,10 +255,10 @@ function findPlannedMemoryBytes(state: RunState, vmid: number): number | undefin
 }
 
 /**
- * Reconstructs HA migrations for journals from older releases, which did not record the destination. A finished drain step shows only that
+ * Reconstructs HA migrations whose destination the journal lacks. A finished drain step shows only that
  * the guest left its node.
  */
-function listLegacyHaEvents(state: RunState): readonly GuestEvent[] {
+function listHaMovesWithoutTarget(state: RunState): readonly GuestEvent[] {
   return (state.plan?.nodePlans ?? []).flatMap(({ node, guests }) => {
     const drain = state.steps.get(buildNodeStepId(node, 'drain'));
     if (drain?.status !== 'done' || drain.managed !== undefined) return [];

@@ -5,7 +5,6 @@ import type { PauseCode } from '../../model/run/pause.ts';
 import { findEndOfCancelledPauseMs, getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import type { StepId } from '../../model/plan/step.ts';
 import { createJournalReducer } from '../../engine/journal/run-state-reducer.ts';
-import { getBootedKernel } from '../../compat/event-fields.ts';
 
 /** Describes one execution of a step. A step that is executed again gets a second span. */
 export interface StepTimeSpan {
@@ -98,7 +97,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
       case 'step.done': {
         updateLatestSpan(steps, event.step, ({ untouched: _, ...span }) => ({
           ...span,
-          ...omitUndefined({ detail: event.detail, kernel: getBootedKernel(event) }),
+          ...omitUndefined({ detail: event.detail, kernel: event.kernel }),
           endedAtMs: at,
           foundDone: event.how === 'found-done',
         }));

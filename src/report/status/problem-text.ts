@@ -140,7 +140,7 @@ function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state, wasFoun
   );
 }
 
-/** A record of an earlier release has only the summary. */
+/** A record may have only the summary. */
 function describeCause(problem: MachineProblem): string {
   const {
     summary,

@@ -34,14 +34,12 @@ import { updateWithheldVersions } from '../../model/packages/withheld.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /**
- * The machine's state before the upgrade, which is stored in the journal. If an older release started the step, this record is missing and
- * dpkg is never repaired automatically.
+ * The machine's state before the upgrade, which is stored in the journal. Without it, dpkg is never repaired automatically.
  */
 export interface BeforeUpgrade extends RejectionBaseline {
   readonly [key: string]: string | boolean | readonly string[];
   /**
-   * The node's boot ID when it was drained. If the ID changes, the node has rebooted and may be running guests again. Old journals lack
-   * this field.
+   * The node's boot ID when it was drained. If the ID changes, the node has rebooted and may be running guests again.
    */
   readonly bootId?: string;
   /** Whether dpkg was healthy before the upgrade. If so, any unfinished packages were caused by this upgrade. */

@@ -1,6 +1,4 @@
 /** Identifies the disk checks that a machine has passed. A baseline stores these keys, so that messages can be reworded freely. */
-import type { MachineHealthBaseline } from '../os-patching/health/recorded-baseline.ts';
-import { toDiskCheckKey } from '../../compat/health-texts.ts';
 
 const descriptions = {
   'raid-complete': (array: string) => `array ${array} has all of its disks`,
@@ -19,10 +17,4 @@ export function buildDiskCheckKey(check: DiskCheck, subject: string): string {
 export function describeDiskCheck(key: string): string {
   const found = Object.entries(descriptions).find(([check]) => key.startsWith(`${check}:`));
   return found === undefined ? key : found[1](key.slice(found[0].length + 1));
-}
-
-/** Replaces the sentences in a baseline of 0.3.0 with keys. A newer baseline stays the same. */
-export function upgradeLegacyDiskBaseline(baseline: MachineHealthBaseline): MachineHealthBaseline {
-  const disks = baseline['disks']?.map(toDiskCheckKey);
-  return disks === undefined ? baseline : { ...baseline, disks };
 }

@@ -10,7 +10,7 @@ import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/qu
 import { getHostShell } from '../../engine/context/run-context.ts';
 import type { StageSpecificHealthChecks } from '../os-patching/health/read-baseline.ts';
 import type { MachineHealthBaseline } from '../os-patching/health/recorded-baseline.ts';
-import { buildDiskCheckKey, describeDiskCheck, upgradeLegacyDiskBaseline } from './disk-checks.ts';
+import { buildDiskCheckKey, describeDiskCheck } from './disk-checks.ts';
 import { mdArraysQuery } from '../../clients/linux/md-arrays.ts';
 
 export const storageServerHealthChecks: StageSpecificHealthChecks = {
@@ -28,7 +28,6 @@ export const storageServerHealthChecks: StageSpecificHealthChecks = {
     fingerprint: (text) => `the TLS certificate has changed, but clients still expect the fingerprint ${text}`,
     disks: (key) => `this disk check passed before the upgrade but fails now: ${describeDiskCheck(key)}`,
   },
-  upgradeStored: upgradeLegacyDiskBaseline,
 };
 
 /** Keeps the lists that were read successfully and drops the results of failed queries. */

@@ -57,7 +57,7 @@ export function getRunPermissionScope(
   // The scope is the whole cluster if the run will make a new plan when it resumes, as it does after waiting for the next maintenance
   // window.
   if (state === undefined || shouldReplanWithNewPackages(state)) return 'cluster';
-  // A plan saved by 0.4.0 or earlier does not say which guests on other nodes the run will shut down.
+  // A plan without that list does not say which guests on other nodes the run will shut down.
   if (state.plan?.nodePlans.some(({ disrupts }) => disrupts === undefined) === true) return 'cluster';
   const planned = getPlanPermissionScope(state.plan);
   if (planned === 'cluster') return planned;

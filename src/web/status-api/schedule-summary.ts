@@ -17,7 +17,6 @@ const summarySchema = z.object({
   startsMs: z.array(z.number()),
   failingSchedules: z.number(),
   hasOrphanedDrain: z.boolean(),
-  /** Releases up to 0.8.0 did not store it. */
   starts: timerOutlookSchema.shape.starts.optional(),
 });
 

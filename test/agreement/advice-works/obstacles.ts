@@ -55,7 +55,9 @@ const obstaclesOfAnyGuest: readonly GuestObstacle[] = [
     const policy = random.pick(['migrate-with-disks', 'migrate-with-disks', 'restart', 'block']);
     // The advice for `block` is to stop the guest. No node can see that a guest behind a physical router carries the cluster's traffic.
     const isHiddenRouter = site.world.routes?.some(({ through, hidden }) => through === vmid && hidden === true) === true;
-    return policy === 'block' && isHiddenRouter ? site : addSettings(site, `guests.policy.${vmid}: ${policy}`);
+    const loaded = parseConfigText(site.config, 'config.yaml');
+    const hasPolicy = 'config' in loaded && vmid in loaded.config.guests.policy;
+    return hasPolicy || (policy === 'block' && isHiddenRouter) ? site : addSettings(site, `guests.policy.${vmid}: ${policy}`);
   },
   (site, { vmid, guest }) => {
     const storages = { ...site.world.storages, [`only-${guest.on}`]: { type: 'nfs', content: 'images,rootdir', nodes: [guest.on] } };

@@ -343,11 +343,7 @@ const guestSentences: readonly Sentence[] = [
   [
     /give it the policy (\w+) so that it stays there/,
     (site, { words: [policy], problem }) =>
-      listVmids(problem.evidence).reduce(
-        (before, vmid) =>
-          editSetting(editSetting(before, ['guests', 'by_vmid', `${vmid}`], undefined), ['guests', 'policy', `${vmid}`], policy),
-        site,
-      ),
+      listVmids(problem.evidence).reduce((before, vmid) => editSetting(before, ['guests', 'policy', `${vmid}`], policy), site),
   ],
   [
     /wait until the backup server is idle; .*/,

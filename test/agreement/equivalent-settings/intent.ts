@@ -10,12 +10,6 @@ export interface WrittenConfig {
   readonly guests?: {
     readonly policy?: Entries<string>;
     readonly patch?: Entries<PatchEntry>;
-    readonly default?: string;
-    readonly by_tag?: Entries<string>;
-    readonly by_vmid?: Entries<string>;
-    readonly patch_all?: boolean;
-    readonly patch_tags?: readonly string[];
-    readonly never_patch_tags?: readonly string[];
     readonly canaries?: Entries<string>;
     readonly clean_up?: string;
   };
@@ -44,23 +38,8 @@ export function mapEntries<From, To>(entries: Entries<From>, map: (key: string, 
   return Object.fromEntries(Object.entries(entries).map(([key, value]) => map(key, value)));
 }
 
-/** Returns the policies and patch entries under their current keys. */
 export function readSections({ guests = {} }: WrittenConfig): { readonly policy: Entries<string>; readonly patch: Entries<PatchEntry> } {
-  const forTags = (tags: readonly string[] = [], value: PatchEntry) => Object.fromEntries(tags.map((tag) => [`tag:${tag}`, value]));
-  return {
-    policy: {
-      ...(guests.default === undefined ? {} : { all: guests.default }),
-      ...mapEntries(guests.by_tag ?? {}, (tag, policy) => [`tag:${tag}`, policy]),
-      ...guests.by_vmid,
-      ...guests.policy,
-    },
-    patch: {
-      ...(guests.patch_all === true ? { all: true } : {}),
-      ...forTags(guests.patch_tags, true),
-      ...guests.patch,
-      ...forTags(guests.never_patch_tags, 'never'),
-    },
-  };
+  return { policy: guests.policy ?? {}, patch: guests.patch ?? {} };
 }
 
 export function getTypeSelector({ kind }: Guest): string {

@@ -16,8 +16,6 @@ const ignoredPlanFields: readonly RegExp[] = [
   /\.pins$/,
   // The rehearsal says that it does not copy why a certificate is due.
   /^machines\.\[certificate .*\.(why|plannedWork)$/,
-  // These are the old and new names of fields that the JSON output prints twice.
-  /(^|\.)(tracks|left|packages|machine|reason|drainMigrations|returnMigrations|gets|lift|way)(\.|$)/,
 ];
 
 export function listDisagreements(cluster: FindingsAndPlan, copy: FindingsAndPlan): readonly string[] {

@@ -2,6 +2,9 @@
  * The copy is faithful: `proxroll rehearse` gets the findings and the plan of the cluster that it copied, reports no safety violation, and
  * ends as the real run then does.
  */
+import { rehearsalOutput } from '../../../src/cli/json/rehearsal.ts';
+import { planOutput } from '../../../src/cli/json/planning.ts';
+import { readJson } from '../../../src/cli/json/json-type.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
@@ -55,7 +58,7 @@ async function readTodaysFindings(program: SimulatedProgram, targets: readonly s
 
 async function callForJson<T>(program: SimulatedProgram, argv: readonly string[]): Promise<T> {
   const { out, err, exit } = await program.calls([...argv, '--json']);
-  const output = JSON.parse(out) as T & { readonly findings?: unknown };
+  const output = readJson(argv[0] === 'rehearse' ? rehearsalOutput : planOutput, JSON.parse(out)) as T & { readonly findings?: unknown };
   if (output.findings === undefined) throw new Error(`proxroll ${argv.join(' ')} exited with ${exit}: ${out}${err}`);
   return output;
 }

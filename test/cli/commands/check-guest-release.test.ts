@@ -3,7 +3,6 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import type { SimNode } from '../../../sim/hosts/node.ts';
 import type { GuestSpec, OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
-import { commandOutputLayout, fromStored } from '../../../src/model/stored-names.ts';
 import type { GuestReleaseAssessment } from '../../../src/stages/guests/release-upgrade/assess.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 import { publishPackages } from '../../../sim/packages/apt.ts';
@@ -22,7 +21,7 @@ async function createSite(os: OsSpec = {}, { guest, world, settings = 'true' }: 
   const program = await SimulatedProgram.make({
     world: { nodes: { pve1: {} }, guests: { 110: wiki, 111: { name: 'other', on: 'pve1' } }, ...world },
     ownNode: 'pve1',
-    config: `guests: { default: shutdown, patch: { wiki: ${settings} } }`,
+    config: `guests: { policy: { all: shutdown }, patch: { wiki: ${settings} } }`,
   });
   setSuite(program, 'bookworm');
   return program;
@@ -43,12 +42,14 @@ function removeNodeGuard(command: string): string {
 async function check(program: SimulatedProgram, ...args: readonly string[]): Promise<Record<'findings' | 'advice' | 'steps', string[]>> {
   const { exit, out, err } = await program.calls(['check', 'wiki', '--release', '13', '--json', ...args]);
   assert.notEqual(out, '', err);
-  const { blocked, findings, sequence } = fromStored(JSON.parse(out), commandOutputLayout) as GuestReleaseAssessment;
+  const { blocked, findings, sequence } = JSON.parse(out) as Omit<GuestReleaseAssessment, 'sequence'> & {
+    sequence: readonly [{ steps: readonly { node: string; command: string }[] }];
+  };
   assert.equal(exit, blocked ? 3 : 0);
   return {
     findings: findings.map(({ severity, evidence }) => `${severity}: ${evidence}`),
     advice: findings.map(({ advice }) => advice).map(String),
-    steps: sequence[0].steps.map(({ where, command }) => (where === 'pve1' ? `node: ${command}` : `guest: ${removeNodeGuard(command)}`)),
+    steps: sequence[0].steps.map(({ node, command }) => (node === 'pve1' ? `node: ${command}` : `guest: ${removeNodeGuard(command)}`)),
   };
 }
 

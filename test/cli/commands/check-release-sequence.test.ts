@@ -5,7 +5,6 @@ import { upgradeNodeToPve9 } from '../../../sim/packages/release-change.ts';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import type { ReleaseAssessment } from '../../../src/stages/pve/release-upgrade/assess.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
-import { commandOutputLayout, fromStored } from '../../../src/model/stored-names.ts';
 
 const withCeph = (osd: number) => ({ osds: [osd], installed: { 'ceph-common': '19.2.2-pve1~bpo12+1' } });
 const scenario = {
@@ -23,7 +22,7 @@ test('is ready at every stage while the nodes are upgraded one by one', async ()
   const stages: string[] = [];
   const check = async () => {
     const { exit, out } = await program.calls(['check', '--release', '9', '--json', '--accept', 'cluster/unpinned-interfaces/eno1']);
-    const { findings, sequence } = fromStored(JSON.parse(out), commandOutputLayout) as ReleaseAssessment;
+    const { findings, sequence } = JSON.parse(out) as ReleaseAssessment;
     assert.equal(exit, 0, JSON.stringify([stages, findings], undefined, 1));
     stages.push(sequence[0] === undefined ? 'done' : `${sequence[0].node} ${sequence[0].phase}`);
     return sequence;

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
+import { checkOutput } from '../../../src/cli/json/planning.ts';
+import { readJson } from '../../../src/cli/json/json-type.ts';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
-import { commandOutputLayout, fromStored } from '../../../src/model/stored-names.ts';
 import type { ReleaseAssessment } from '../../../src/stages/pve/release-upgrade/assess.ts';
 import { buildPve8to9Report } from '../../stages/pve/clients/release-upgrade/pve8to9-reports.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
@@ -31,7 +32,7 @@ function writeFile(program: SimulatedProgram, path: string, text: string, nodes 
 async function check(program: SimulatedProgram, ...args: readonly string[]): Promise<ReleaseAssessment> {
   const { exit, out, err } = await program.calls(['check', '--release', '9', '--json', ...args]);
   assert.notEqual(out, '', err);
-  const assessment = fromStored(JSON.parse(out), commandOutputLayout) as ReleaseAssessment;
+  const assessment = readJson(checkOutput, JSON.parse(out)) as ReleaseAssessment;
   assert.equal(exit, assessment.blocked ? 3 : 0);
   return assessment;
 }
@@ -283,7 +284,9 @@ test('requires Ceph 19.2 first, and tells the order', async () => {
 });
 
 test('blocks on a node that cannot be reached, and on an excluded one', async () => {
-  const { findings, sequence } = await check(await createCluster({ nodes: { pve2: { login: 'refused' } } }, 'excluded_nodes: [pve3]'));
+  const { findings, sequence } = await check(
+    await createCluster({ nodes: { pve2: { login: 'refused' } } }, 'nodes: { pve3: { patch: false } }'),
+  );
   assert.deepEqual(
     listTitles({ findings }).filter((title) => title.includes('release-version')),
     [
@@ -474,6 +477,6 @@ test('replaces the systemd-boot meta package between the upgrade and the check',
 test('an ordinary check points to the release check', async () => {
   const pending = [{ name: 'pve-manager', to: '9.0.10' }];
   const program = await createCluster({ due: ['pve2'], nodes: { pve2: { pending } } });
-  const { findings } = fromStored(JSON.parse((await program.calls(['check', '--json'])).out), commandOutputLayout) as ReleaseAssessment;
+  const { findings } = JSON.parse((await program.calls(['check', '--json'])).out) as ReleaseAssessment;
   assert.match(String(findings.find(({ check: name }) => name === 'packages')?.advice), /proxroll check --release 9$/);
 });

@@ -43,11 +43,6 @@ for (const [title, config, expected] of [
   ],
   ['accepts the variables of a shell', "guests.patch: { wiki: { update: 'PATH=/opt:$PATH NAME=a /opt/FOLDER/up $USER@ADDRESS' } }", '0'],
   [
-    'warns of a top-level schedule beside the same named one',
-    `${weekly}schedule: sat 05:00`,
-    '0 | schedule: this adds a second run of everything beside schedule weekly. Remove this line, and set the times under schedules.weekly',
-  ],
-  [
     'warns of two schedules that do the same',
     `${weekly}  monthly: { schedule: [first sunday 04:00] }`,
     '0 | schedules.monthly: it does the same as schedule weekly, and starts at the same time. Remove one of them',

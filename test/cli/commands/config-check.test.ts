@@ -5,11 +5,11 @@ import { parseConfigText } from '../../../src/config/load.ts';
 import { runFakeCli } from '../fake-environment.ts';
 
 const configFile = '/etc/proxroll/config.yaml';
-const named = `excluded_nodes: [pve9]
+const named = `nodes: { pve9: { patch: false } }
 guests:
-  by_vmid: { 101: migrate, 199: shutdown }
+  policy: { 101: migrate, 199: shutdown }
   patch: { 110: dns1, 111: web, 112: db }
-  patch_tags: [auto, nightli]
+  patch: { tag:auto: true, tag:nightli: true }
 machines:
   nas: { kind: omv, host: 192.0.2.5 }
   backup: { kind: pbs, vmid: 198, name: pbs }
@@ -54,24 +54,24 @@ test('reports each unknown name with its line number when run on a node', async 
   assert.deepEqual(
     lines.map((line) => line.replace(`${configFile}:`, '')),
     [
-      '1:18: nodes.pve9: no node is called pve9: did you mean pve1?',
-      '3:28: guests.policy.199: no guest has the VMID 199',
+      '1:10: nodes.pve9: no node is called pve9: did you mean pve1?',
+      '3:27: guests.policy.199: no guest has the VMID 199',
       '4:23: guests.patch.111: guest 111 is called mail, not web; web is 101',
       '4:33: guests.patch.112: no guest has the VMID 112',
       '8:24: machines.backup.vmid: no guest has the VMID 198',
       '12:5: certificates.web.ca: there is no node and no entry under machines named authority: the nodes are pve1, pve2',
       '15:11: exporters.node.on: there is no node and no entry under machines named nass: did you mean nas?',
-      '5:16: guests.patch.tag:auto: no guest has the tag auto',
-      '5:22: guests.patch.tag:nightli: no guest has the tag nightli: did you mean nightly?',
+      '5:12: guests.patch.tag:auto: no guest has the tag auto',
+      '5:28: guests.patch.tag:nightli: no guest has the tag nightli: did you mean nightly?',
     ],
   );
   assert.equal(exit, 2);
 });
 
 test('warns about a tag that no guest has, without rejecting it', async () => {
-  const { exit, lines } = await checked('guests: { patch_tags: [auto] }\n', cluster);
+  const { exit, lines } = await checked('guests: { patch: { tag:auto: true } }\n', cluster);
   assert.equal(exit, 0);
-  assert.deepEqual(lines.slice(-1), [`${configFile}:1:24: guests.patch.tag:auto: no guest has the tag auto`]);
+  assert.deepEqual(lines.slice(-1), [`${configFile}:1:20: guests.patch.tag:auto: no guest has the tag auto`]);
 });
 
 test('notes that nodes and guests were not checked when not run on a node', async () => {
@@ -86,9 +86,9 @@ test('notes that nodes and guests were not checked when not run on a node', asyn
 
 test('reports no unknown names when the node has no cluster information', async () => {
   const lone = { ...cluster, '/etc/pve/.members': '{"nodename": "pve1"}' };
-  const { exit } = await checked('excluded_nodes: [pve2]\n', { ...lone, '/etc/pve/corosync.conf': 'totem {}' });
+  const { exit } = await checked('nodes: { pve2: { patch: false } }\n', { ...lone, '/etc/pve/corosync.conf': 'totem {}' });
   assert.equal(exit, 0);
-  assert.equal((await checked('excluded_nodes: [pve2]\n', lone)).exit, 2);
+  assert.equal((await checked('nodes: { pve2: { patch: false } }\n', lone)).exit, 2);
 });
 
 test('compares selectors with the guests, and says nothing about pools that it cannot read', async () => {

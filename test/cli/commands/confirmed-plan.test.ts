@@ -45,11 +45,11 @@ function getAdvisedResume(events: readonly RunEvent[]): readonly string[] {
 
 const wasStopped = (events: readonly RunEvent[], vmid: number) =>
   events.some((event) => event.type === 'guest.leaving' && event.vmid === vmid && event.how === 'shutdown');
-const shutDown102 = JSON.stringify({ guests: { by_vmid: { 102: 'shutdown' } } });
+const shutDown102 = JSON.stringify({ guests: { policy: { 102: 'shutdown' } } });
 
 const nas = { due: ['pve2'], storages: { tank: { type: 'nfs', 'served-by': 110 } } };
 const nasGuest = { 110: { name: 'nas', on: 'pve2', storage: 'local' } };
-const nasConfig = { excluded_nodes: ['pve1', 'pve3'], guests: { default: 'shutdown' } };
+const nasConfig = { nodes: { pve1: { patch: false }, pve3: { patch: false } }, guests: { policy: { all: 'shutdown' } } };
 const createNasCluster = () => createProgram({ ...nas, guests: { ...nasGuest, 101: { storage: 'tank' } } }, nasConfig);
 
 async function showPlan(program: SimulatedProgram): Promise<{ readonly text: string; readonly digest: string }> {

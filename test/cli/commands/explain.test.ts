@@ -59,7 +59,7 @@ for (const [word, expected] of [
   ['update', /^The setting guests\.patch\.NAME\.update and machines\.NAME\.update A shell command.* The setting deadlines\.update /],
   ['schedules.nightly.stages', /^The setting schedules\.NAME\.stages .* values: a list of nodes, guests, machines,/],
   ['receivers', / keys: \(discord\) kind, severity, about, url /],
-  ['schedule', /^The setting schedule .* The code schedule A scheduled start began no run/],
+  ['schedule', /^The setting schedules\.NAME\.schedule .* The code schedule A scheduled start began no run/],
 ] as const)
   test(`explain describes the setting ${word}`, async () => assert.match(await explain(word), expected));
 

@@ -80,9 +80,9 @@ test('notify test fails when a delivery fails, giving the reason but not the sec
   const echo = (): HttpResponse => ({ status: 403, headers: {}, body: JSON.stringify({ error: `${secret} is not allowed here` }) });
   const { exit, out } = await runFakeCli(['notify', 'test', '--json'], setting({}, echo));
   assert.equal(exit, 2);
-  const results = JSON.parse(out) as readonly { receiver: string; delivered: boolean; why: string }[];
+  const results = JSON.parse(out) as readonly { receiver: string; delivered: boolean; reason: string }[];
   const reason = 'answered 403: [secret] is not allowed here';
-  assert.deepEqual(results[0], { receiver: 'phone', kind: 'ntfy', delivered: false, reason, why: reason });
+  assert.deepEqual(results[0], { receiver: 'phone', kind: 'ntfy', delivered: false, reason });
 });
 
 test('config check reports a missing secret and an unreachable receiver with line numbers', async () => {
@@ -108,12 +108,4 @@ test('config check accepts reachable receivers', async () => {
   const { exit, out } = await runFakeCli(['config', 'check'], setting({}, fine));
   assert.match(out, /^The configuration is valid:\n/);
   assert.equal(exit, 0);
-});
-
-test('notify test accepts root-reboots, the second default receiver of earlier releases', async () => {
-  const { environment } = setting({ receivers: [{ ...phone, name: 'root' }] }, fine);
-  const readConfig = () => Promise.resolve(parseConfigText('{}', '/etc/proxroll/config.yaml'));
-  const { exit, out } = await runFakeCli(['notify', 'test', 'root-reboots'], { environment: { ...environment, readConfig } });
-  assert.deepEqual({ exit, out }, { exit: 0, out: 'root (mail): message sent\n' });
-  assert.equal((await runFakeCli(['notify', 'test', 'root-reboots'], setting({}, fine))).exit, 2);
 });

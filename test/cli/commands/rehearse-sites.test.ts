@@ -27,12 +27,12 @@ test('is blocked while a node is drained, like a real run', async () => {
 test('lists only nodes in the table of nodes, and says that CVE ids are not copied', async () => {
   const program = await openCluster(changeSite(readSite('two-nodes'), { due: ['pve2'] }));
   const { out } = await program.calls(['rehearse', 'pve2', 'intranet', '--json']);
-  const { turns, missing } = JSON.parse(out) as { turns: readonly { node: string }[]; missing: readonly string[] };
+  const { turns, limitations } = JSON.parse(out) as { turns: readonly { machine: string }[]; limitations: readonly string[] };
   assert.deepEqual(
-    turns.map(({ node }) => node),
+    turns.map(({ machine }) => machine),
     ['pve2'],
   );
-  assert.ok(missing.includes('CVE ids; CVE-0000-0000 stands for those that a changelog names'));
+  assert.ok(limitations.includes('CVE ids; CVE-0000-0000 stands for those that a changelog names'));
 });
 
 test("rehearses the manual's configuration for all containers, with the backups that a run would make", async () => {

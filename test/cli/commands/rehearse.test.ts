@@ -94,7 +94,7 @@ test('parses the configuration in a scenario like a configuration file', async (
 test('ends each single fault of a scenario with a command that names its file', async () => {
   const { out } = await runFakeCli(
     ['rehearse', '--scenario', 'x.yaml', '--every-single-fault'],
-    file('intent: It must finish\nworld: lone-node\nconfig: { guests: { default: shutdown } }\nexpect: { run: finished }\n'),
+    file('intent: It must finish\nworld: lone-node\nconfig: { guests: { policy: { all: shutdown } } }\nexpect: { run: finished }\n'),
   );
   assert.match(out, /^To see one of them in full: proxroll rehearse --scenario x\.yaml --fail/m);
 });
@@ -161,9 +161,9 @@ test('refuses to save a rehearsal over an unrelated file, before reading the clu
 
 test('includes the outcome, the margins and what is not simulated in the JSON', async () => {
   const { out, exit } = await runFakeCli(['rehearse', '--json', '--fail', 'pve2 never-returns'], cluster(threeNodeWorld));
-  const json = JSON.parse(out) as { end: { code: string }; margins: { node: string }[]; missing: string[] };
+  const json = JSON.parse(out) as { end: { code: string }; margins: { node: string }[]; limitations: string[] };
   assert.deepEqual([json.end.code, json.margins.map((margin) => margin.node), exit], ['reboot.deadline', ['pve3', 'pve2'], 4]);
-  assert.ok(json.missing.length > 0);
+  assert.ok(json.limitations.length > 0);
 });
 
 test('shows progress and remaining time only for a slow rehearsal', async () => {

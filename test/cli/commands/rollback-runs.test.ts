@@ -111,7 +111,7 @@ test('ends a paused run, and keeps the guests away until the node runs the previ
     answer('y'),
   );
   assert.deepEqual(arrivals, [good]);
-  await assertCommand(program, 'loans', 0, /no temporary changes/i);
+  await assertCommand(program, 'changes', 0, /no temporary changes/i);
 });
 
 test('lifts its own pin for a later kernel, and keeps the last good kernel when it cleans up', async () => {

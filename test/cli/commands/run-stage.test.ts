@@ -46,7 +46,7 @@ test('rejects an unknown stage, and nodes without their stage, with advice', asy
 });
 
 test('reports a stage without machines, with the command that prints its configuration', async () => {
-  const service = await SimulatedProgram.make({ world: three, ownNode: 'pve1', config: 'guests: { default: migrate }' });
+  const service = await SimulatedProgram.make({ world: three, ownNode: 'pve1', config: 'guests: { policy: { all: migrate } }' });
   const { out } = await service.calls(['plan', '--stage', 'guests']);
   assert.match(out, /^ {2}guests +none are configured; to see an example configuration, run: proxroll config suggest$/m);
   assert.doesNotMatch((await service.calls(['plan'])).out, /none are configured/);

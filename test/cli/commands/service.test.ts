@@ -137,7 +137,7 @@ test('inspects every folder above the program, and notices missing files', async
 
 const missingUnit = { 'systemctl show': { stdout: 'LoadState=not-found\n' } };
 
-for (const line of ['run --yes', 'resume', 'cancel', 'page on', 'config apply'])
+for (const line of ['run --yes', 'resume', 'cancel', 'web on', 'config apply'])
   test(`${line} says how to install the missing service`, async (t) => {
     const { exit, err, asked } = await runCommand(line, createTemporaryNode(t, project, missingUnit).installer);
     assert.match(err, /proxroll\.service is not installed on this node\n +next: install it with:\n +proxroll service install\n/);
@@ -146,7 +146,7 @@ for (const line of ['run --yes', 'resume', 'cancel', 'page on', 'config apply'])
 
 test('a command that works without the service mentions that it is missing', async (t) => {
   const actions = { page: () => Promise.resolve({ state: 'off', address: '' } as const) };
-  const { exit, err } = await runCommand('page', createTemporaryNode(t, project, missingUnit).installer, actions);
+  const { exit, err } = await runCommand('web', createTemporaryNode(t, project, missingUnit).installer, actions);
   assert.deepEqual([exit, err], [0, 'No run can start until the service is installed. To install it: proxroll service install\n']);
-  assert.equal((await runCommand('page', createTemporaryNode(t, project).installer, actions)).err, '');
+  assert.equal((await runCommand('web', createTemporaryNode(t, project).installer, actions)).err, '');
 });

@@ -145,6 +145,7 @@ for (const isRetired of [false, true])
     await site.passNights();
     const store = program.disk.open();
     const {
+      format: _format,
       hasUnfinishedRollbacks: _flag,
       machines,
       ...file

@@ -117,7 +117,7 @@ test('rewrites the metrics file after a refresh, so that alerts follow the inven
 });
 
 test('shows the true state of a held and an excluded node', async () => {
-  const program = await createCluster('excluded_nodes: [pve2]', { pve2: { pending: [manager] }, pve3: { pending: [openssl] } });
+  const program = await createCluster('nodes: { pve2: { patch: false } }', { pve2: { pending: [manager] }, pve3: { pending: [openssl] } });
   await program.calls(['hold', 'pve3']);
   const out = await readOutput(program, 'updates', '--refresh');
   assert.match(out, /pve3 security updates 1 1 1 min Proxmox VE 9\.0\.10 - 1 min .* pve2 excluded 1 0 \+1\? - Proxmox VE 9\.0\.10/);

@@ -93,7 +93,7 @@ for (const [title, guests, config, entries] of cases)
   });
 
 test('neither repeats nor overrides existing settings, also in an old spelling', async () => {
-  const config = 'guests: { default: migrate }\nrestart_for_fixes: guests\nschedule: sat 01:00';
+  const config = 'guests: { policy: { all: migrate } }\nrestart_for_fixes: guests\nschedule: sat 01:00';
   const program = await createProgram([], config);
   assert.deepEqual(await program.calls(['config', 'suggest']), {
     exit: 0,

@@ -6,7 +6,7 @@ import { buildOutputSchema, jsonCommands, type JsonSchema } from '../../../docge
 import type { CliEnvironment } from '../../../src/cli/interfaces.ts';
 import { buildCliProgram } from '../../../src/cli/program.ts';
 import { CliSession } from '../../../src/cli/session.ts';
-import { storedNames } from '../../../src/model/stored-names.ts';
+import { storedNames } from '../../../src/upgrade/field-names.ts';
 import { generateRandomCluster, openCluster } from '../../agreement/clusters.ts';
 import { withRealValues } from '../../agreement/faithful-copy/real-values.ts';
 import { assertValidOutput } from '../json-validation.ts';

@@ -7,8 +7,8 @@ import { omitConfigSource } from '../without-source.ts';
 const exampleConfig = `windows: ['sun 03:00-07:00']
 time_zone: Europe/Berlin
 guests:
-  default: shutdown
-  by_vmid:
+  policy:
+    all: shutdown
     101: migrate
   patch:
     110: dns1
@@ -45,14 +45,15 @@ const sameMeaning: readonly (readonly [text: string, ...others: readonly string[
     'windows: { sun: 03:00-07:00 }',
   ],
   [
-    'default: shutdown',
-    'default: Shutdown',
-    'default: SHUTDOWN.',
-    'default: "shutdown "',
-    'default: [shutdown]',
-    'default: \uff53\uff48\uff55\uff54\uff44\uff4f\uff57\uff4e',
+    'all: shutdown',
+    'all: Shutdown',
+    'all: SHUTDOWN.',
+    'all: "shutdown "',
+    'all: [shutdown]',
+    'all: \uff53\uff48\uff55\uff54\uff44\uff4f\uff57\uff4e',
   ],
-  ['    101: migrate', '    "101": migrate', '    ct 101: migrate', '    - 101: migrate'],
+  ['    101: migrate', '    "101": migrate', '    ct 101: migrate'],
+  ['    all: shutdown\n    101: migrate', '    - all: shutdown\n    - 101: migrate'],
   ['    110: dns1\n    120:', '    - 110: dns1\n    - 120:', '    vm/110: dns1\n    "#120":'],
   ['snapshot: true', 'snapshot: yes', 'snapshot: On', 'snapshot: 1', 'snapshot: "true"'],
   ['kind: omv', 'kind: OMV', 'kind: OpenMediaVault', 'kind: open media vault'],

@@ -39,9 +39,13 @@ const merged: readonly (readonly [existing: string, appended: string, meaning: s
   ['guests: { patch: none }', 'guests:\n  patch:\n    111: b', 'guests: { patch: { 111: b } }'],
   ['guests: { patch: all }', 'guests:\n  patch:\n    111: b', 'guests: { patch_all: true, patch: { 111: b } }'],
   ['guests: { patch_tags: [a] }', 'guests.patch_tags: [b]', 'guests: { patch_tags: [a, b] }'],
-  ['excluded_nodes: [pve1]', 'excluded_nodes: [pve1, pve2]', 'excluded_nodes: [pve1, pve2]'],
-  ['excluded_nodes: pve1, pve2', 'excluded_nodes: [pve3]', 'excluded_nodes: [pve1, pve2, pve3]'],
-  ['excluded_nodes: none', 'excluded_nodes: [pve3]', 'excluded_nodes: [pve3]'],
+  [
+    'nodes: { pve1: { patch: false } }',
+    'nodes: { pve1: { patch: false }, pve2: { patch: false } }',
+    'nodes: { pve1: { patch: false }, pve2: { patch: false } }',
+  ],
+  ['excluded_nodes: pve1, pve2', 'nodes: { pve3: { patch: false } }', 'excluded_nodes: [pve1, pve2, pve3]'],
+  ['excluded_nodes: none', 'nodes: { pve3: { patch: false } }', 'nodes: { pve3: { patch: false } }'],
   ['limits: { failed_nodes: 1 }', 'limits.memory_reserve_percent: 0', 'limits: { failed_nodes: 1, memory_reserve_percent: 0 }'],
   ['reboot_by_node: { pve1: soft }', 'reboot_by_node: { pve2: normal }', 'reboot_by_node: { pve1: soft, pve2: normal }'],
   ['excluded_nodes: none', 'excluded_nodes: []', 'excluded_nodes: []'],
@@ -61,11 +65,14 @@ for (const [existing, appended, meaning] of merged)
   });
 
 const conflicts: readonly (readonly [text: string, problem: string])[] = [
-  ['guests:\n  default: leave\nguests:\n  default: shutdown', 'c:4:3: default is defined twice (lines 2 and 4): remove one of them'],
+  [
+    'guests:\n  policy.all: leave\nguests:\n  policy.all: shutdown',
+    'c:4:3: policy.all is defined twice (lines 2 and 4): remove one of them',
+  ],
   ['guests: leave\nguests.policy.all: shutdown', 'c:2:1: all is defined twice (lines 1 and 2): remove one of them'],
   ['guests.patch.110: a\nguests:\n  patch:\n    ct 110: b', 'c:4:5: 110 is defined twice (lines 1 and 4): remove one of them'],
   ['allow_removals: [a]\nallow_removals: []', 'c:2:1: allow_removals is defined twice (lines 1 and 2): remove one of them'],
-  ['guests.patch_tags: a\nguests.patch_tags: none', 'c:2:1: patch_tags is defined twice (lines 1 and 2): remove one of them'],
+  ['allow_removals: a\nallow_removals: none', 'c:2:1: allow_removals is defined twice (lines 1 and 2): remove one of them'],
   ['guests.patch: { 110: a }\nguests.patch: {}', 'c:2:1: patch is defined twice (lines 1 and 2): merge them, or rename one of them'],
   [
     'guests.patch:\n  db: { snapshot: keep }\n  db: { snapshot: keep }',
@@ -88,8 +95,8 @@ const conflicts: readonly (readonly [text: string, problem: string])[] = [
 for (const [text, problem] of conflicts)
   test(`reports both lines of the conflict in ${JSON.stringify(text)}`, () => assert.deepEqual(load(`${text}\n`), [problem]));
 
-test('reports the line of a merged key and of a merged list entry', () => {
-  const loaded = parseConfigText('guests: leave\nexcluded_nodes: [a]\nguests:\n  by_vmid:\n    101: block\nexcluded_nodes: [b]\n', 'c');
+test('reports the line of a merged key', () => {
+  const loaded = parseConfigText('guests: leave\nnodes.a.patch: false\nguests:\n  policy:\n    101: block\nnodes.b.patch: false\n', 'c');
   assert.ok('config' in loaded);
   assert.equal(formatConfigKeyWithLocation(loaded.config, ['guests', 'policy', '101']), 'guests.policy.101 (c:5)');
   assert.equal(formatConfigKeyWithLocation(loaded.config, ['nodes', 'b', 'patch']), 'nodes.b.patch (c:6)');

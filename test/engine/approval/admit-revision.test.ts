@@ -20,7 +20,7 @@ const bound = { approved: 'e1ff2239af0f' };
 const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' };
 const ca = { vmid: 110, title: 'ct 110 (ca)', effect: 'restart' } as const;
 const dns = { vmid: 120, title: 'ct 120 (dns)', effect: 'restart' } as const;
-const shutDownDb = { guests: { by_vmid: { 102: 'shutdown' } } };
+const shutDownDb = { guests: { policy: { 102: 'shutdown' } } };
 const node = (changes: Partial<NodePlan> = {}): Plan => buildTestPlan({ nodePlans: [buildTestNodePlan(changes)] });
 const withRemoval = { set: buildPackageSet({ removals: ['libold1'] }) };
 

@@ -22,7 +22,7 @@ const dns = { vmid: 120, title: 'ct 120 (dns)', effect: 'restart' } as const;
 const [caGuest, dnsGuest] = [ca, dns].map((found) => ({ ...found, kind: 'lxc' as const }));
 
 test('the plan of a node lists the guests that it restarts or stops, by VMID', async () => {
-  const harness = await EngineHarness.create({ world, config: { guests: { by_vmid: { 102: 'shutdown' } } } });
+  const harness = await EngineHarness.create({ world, config: { guests: { policy: { 102: 'shutdown' } } } });
   const { nodePlans } = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), ['pve2']));
   assert.deepEqual(nodePlans[0]?.disrupts, [{ vmid: 102, title: 'vm 102 (db)', effect: 'stop' }, ca, dns]);
 });
@@ -45,7 +45,7 @@ test('names no guest if the guests cannot be listed', async () => {
 });
 
 test('a canary is restarted, even if a drain would stop it', async () => {
-  const { context, runtime } = await EngineHarness.create({ world, config: { guests: { by_vmid: { 110: 'shutdown' } } } });
+  const { context, runtime } = await EngineHarness.create({ world, config: { guests: { policy: { 110: 'shutdown' } } } });
   const canary = buildNodeStep('canary', { node: 'pve2', canary: caGuest });
   assert.deepEqual(listGuestsDisruptedBySteps([canary], buildTestPlan(), context.getClusterState(), runtime.config), [ca]);
 });

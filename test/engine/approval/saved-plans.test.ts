@@ -4,7 +4,6 @@ import { saveApproval } from '../../../src/engine/approval/approval.ts';
 import { computePlanDigest, diffPlans } from '../../../src/model/plan/plan-digest.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
-import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import {
   describeChangesSinceApproval,
   formatProxrollCommand,
@@ -58,8 +57,12 @@ const changes: readonly [what: string, plan: Plan, difference: RegExp][] = [
     ),
     /^new: pve1: vm 104: live-migration, /m,
   ],
-  ['a policy', buildClusterPlan(state, config({ guests: { by_vmid: { 102: 'shutdown' } } }), []), /^new: pve2: vm 102: shutdown/m],
-  ['a node that is left out', buildClusterPlan(state, config({ excluded_nodes: ['pve3'] }), []), /^new: pve3: not planned: excluded/m],
+  ['a policy', buildClusterPlan(state, config({ guests: { policy: { 102: 'shutdown' } } }), []), /^new: pve2: vm 102: shutdown/m],
+  [
+    'a node that is left out',
+    buildClusterPlan(state, config({ nodes: { pve3: { patch: false } } }), []),
+    /^new: pve3: not planned: excluded/m,
+  ],
 ];
 for (const [what, other, difference] of changes)
   test(`changes the digest for ${what}, and names the difference`, () => {
@@ -149,12 +152,11 @@ test('orders a plan after those that were saved while the clock was ahead, and d
   assert.deepEqual([newest?.plan.takenAtMs, previous?.plan.takenAtMs, (await listSavedTimes(store))[0]], [6, 5, 9003]);
 });
 
-test('finds a plan by the digest in its file name and by its recomputed digest, newest first', async () => {
+test('finds a plan by the digest in its file name', async () => {
   const store = folder();
   const files = { '01-aaaaaaaaaaaa': planAt(1), '02-bbbbbbbbbbbb': planAt(2), '03-cccccccccccc': planAt(3, 'pve8') };
   for (const [name, saved] of Object.entries(files)) await store.write(`plans/${name}.json`, JSON.stringify(saved));
   assert.equal((await findPlanByDigest(store, 'aaaaaaaaaaaa'))?.takenAtMs, 1);
-  assert.equal((await findPlanByDigest(store, computePlanDigest(planAt(0))))?.takenAtMs, 2);
   assert.equal(await findPlanByDigest(store, 'dddddddddddd'), undefined);
 });
 
@@ -180,8 +182,7 @@ test('formats the command that repeats a request', () =>
 test('shrinks a folder with too many plans to fifty when its oldest plan is saved again', async () => {
   const store = folder();
   await savePlanByDigest(store, planAt(1));
-  for (let index = 10; index < 60; index++)
-    await store.write(`plans/000000000000${index}-aaaaaaaaaaaa.json`, JSON.stringify(toStored(plan, planLayout)));
+  for (let index = 10; index < 60; index++) await store.write(`plans/000000000000${index}-aaaaaaaaaaaa.json`, JSON.stringify(plan));
   await savePlanByDigest(store, planAt(60));
   const times = await listSavedTimes(store);
   assert.deepEqual([times.length, times[0]], [50, 11]);

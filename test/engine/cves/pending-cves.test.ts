@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withUpgradedState } from '../../../src/upgrade/state-files.ts';
 import { fetchPendingCves, readCachedCves } from '../../../src/engine/cves/pending-cves.ts';
 import type { SourceUpdateCves } from '../../../src/model/cves/source-updates.ts';
 import type { StateStore } from '../../../src/ports/store.ts';
@@ -91,5 +92,5 @@ test("credits none of a kernel's CVEs to its headers, also if an earlier release
   assert.deepEqual(summarize(await fetchPendingCves(hostShell, changes, ports, 0)), expected);
   assert.deepEqual(requests, ['archive linux-firmware']);
   for (const [path, text] of ports.files) ports.files.set(path, text.replace('"value":[]', '"value":["CVE-2026-2000"]'));
-  assert.deepEqual(summarize(await readCachedCves(ports.store, 'pve1', changes)), expected);
+  assert.deepEqual(summarize(await readCachedCves(withUpgradedState(ports.store), 'pve1', changes)), expected);
 });

@@ -64,7 +64,7 @@ async function createRun(config: object, fault: GuestListFault = (guests) => gue
   let readings = 0;
   const harness = await EngineHarness.create({
     world,
-    config: { guests: { by_vmid: { 102: 'shutdown' } }, ...config },
+    config: { guests: { policy: { 102: 'shutdown' } }, ...config },
     nodes: {
       discover: async (runtime, previous) => {
         const cluster = await patchRunStages.nodes.discover(runtime, previous);

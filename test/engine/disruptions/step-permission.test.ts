@@ -138,7 +138,7 @@ test('runs no hook while an alert fires', async () => {
 });
 
 test('does not stop a guest that the approved plan does not name, but follows a reboot that is under way', async () => {
-  const script = { began: { approved: 'e1ff2239af0f' }, config: { guests: { by_vmid: { 102: 'shutdown' } } } };
+  const script = { began: { approved: 'e1ff2239af0f' }, config: { guests: { policy: { 102: 'shutdown' } } } };
   const [waiting, started] = [await planReboot(script), await planReboot({ ...script, probe: ({ runs }) => (runs === 0 ? notYet : done) })];
   for (const { harness } of [waiting, started])
     await harness.record({ type: 'plan.made', plan: buildTestPlan({ nodePlans: [buildTestNodePlan()] }) });
@@ -322,7 +322,7 @@ const planRebootWithUnprobedGuest = () =>
       ...world,
       guests: { 104: { kind: 'qemu', name: 'test', on: 'pve2', memoryBytes: 2 ** 30, config: { agent: '1' }, inside: {} } },
     },
-    config: { guests: { by_vmid: { 104: 'leave' } } },
+    config: { guests: { policy: { 104: 'leave' } } },
     remember: () => ({}),
     verify: () => undefined,
   });

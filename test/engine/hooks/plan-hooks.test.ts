@@ -12,7 +12,7 @@ const scenario = parseScenario(readFileSync(file, 'utf8'), 'scenario.yaml');
 const planWith = async (hooks: object) => (await planSimulatedCluster(scenario, configSchema.parse({ ...scenario.config, hooks }))).plan;
 
 test('lists each hook with the guests that restart, but not those that migrate live', async () => {
-  const plan = await planWith({ ping: { for: 'run', after: '/a' }, drain: { for: 'guests', tags: ['k8s'], before: ['/b', 'x y'] } });
+  const plan = await planWith({ ping: { for: 'run', after: '/a' }, drain: { for: 'guests', only: ['tag:k8s'], before: ['/b', 'x y'] } });
   const text = formatPlan(plan, { width: 200, colour: false });
   assert.deepEqual(text.slice(text.indexOf('hooks\n')).split('\n').slice(0, 3), [
     'hooks',

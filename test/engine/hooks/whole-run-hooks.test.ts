@@ -29,13 +29,12 @@ test('neither plans nor calls the hooks of the whole run for a drain', async () 
 test('gives the final outcome to a hook that release 0.4.0 has told that its drain was paused', async () => {
   const { journals } = await playScenario(scenario, { life: 2, run, text: readFixture('journal.jsonl') });
   const { state } = parseJournal(run, journals.get(run) ?? '');
-  assert.deepEqual([state.phase, state.temporaryChanges], ['finished', []]);
+  assert.deepEqual([state.phase, state.temporaryChanges], ['abandoned', []]);
   assert.deepEqual(listHookCalls(state), [
     'ping before',
     'balancer before',
     'ping after paused',
-    'ping before',
-    'balancer after success',
-    'ping after success',
+    'balancer after cancelled',
+    'ping after cancelled',
   ]);
 });

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { withUpgradedState } from '../../../src/upgrade/state-files.ts';
 import { createFileStateStore } from '../../../src/adapters/files/file-store.ts';
 import { inventoryPath, readInventory } from '../../../src/engine/inventory/inventory-file.ts';
 import { serializeInventory } from '../../../src/engine/inventory/inventory-format.ts';
@@ -11,7 +12,7 @@ import { cmd, rich } from '../../../src/model/text/rich-text.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'proxroll-inventory-'));
 after(() => rmSync(folder, { recursive: true }));
-const store = createFileStateStore(folder);
+const store = withUpgradedState(createFileStateStore(folder));
 
 const reading = buildReading({ updates: [buildUpdate({ cves: { known: true, value: ['CVE-2026-1000'] } })] });
 const cveFixes = [{ package: 'openssl', version: '3.5.1-2', cves: ['CVE-2026-1000'], state: 'pending', sinceMs: 1 }] as const;

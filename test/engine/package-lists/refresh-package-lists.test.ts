@@ -39,10 +39,10 @@ test('refreshes only the selected node', async () =>
   assert.deepEqual(await refresh(['pve2']), { findings: [], announced: [1], hosts: ['pve2'] }));
 
 test('announces no refresh if there is nothing to refresh', async () =>
-  assert.deepEqual(await refresh(['pve2'], undefined, { excluded_nodes: ['pve2'] }), { findings: [], announced: [], hosts: [] }));
+  assert.deepEqual(await refresh(['pve2'], undefined, { nodes: { pve2: { patch: false } } }), { findings: [], announced: [], hosts: [] }));
 
 test('still refreshes a machine if as many nodes are left', async () =>
-  assert.deepEqual((await refresh([], undefined, { excluded_nodes: ['pve1', 'pve2'] })).announced, [2]));
+  assert.deepEqual((await refresh([], undefined, { nodes: { pve1: { patch: false }, pve2: { patch: false } } })).announced, [2]));
 
 const failures: readonly [what: string, host: string, does: CallFault['does'], severity: string, seen: RegExp][] = [
   ['a broken repository', 'pve2', exits('E: The repository is not signed.'), 'blocker', /not signed/],

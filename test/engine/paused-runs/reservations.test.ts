@@ -71,6 +71,7 @@ test('a half-upgraded node keeps only its own guest unpatched, and is reminded o
   await Promise.all([
     import('../../../sim/rehearsal/rehearse.ts'),
     import('../../../sim/rehearsal/fail-option.ts'),
+    import('../../../sim/scenario/yaml/parse-yaml.ts'),
     import('../../../sim/rehearsal/new-kernel.ts'),
   ]);
   const rehearsal = await type('rehearse --schedule nightly');

@@ -84,11 +84,6 @@ test('splits the turn of an HA container that 0.7.0 planned, unless its update h
   assert.equal(chooseEarlyGuestPatchMode(ha, early, { verified: [second], failed: [first] }), 'split');
 });
 
-test('never splits a turn that an earlier release planned', () => {
-  const { precheck: _, ...old } = first;
-  assert.equal(chooseEarlyGuestPatchMode(old, [old], nothingYet), 'whole');
-});
-
 test('puts HA containers after the guests that can verify their update', () => {
   const nodePlans = schedule([container(120, ['libc6=2'], underHa), second, container(130, ['libc6=2'])]);
   assert.deepEqual(

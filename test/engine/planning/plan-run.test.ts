@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import { buildFullPlan } from '../../../src/engine/planning/build-plan.ts';
 import { readApproval, saveApproval } from '../../../src/engine/approval/approval.ts';
 import { deleteUsedApproval, planAndAdmitRun, RunStartRefusedError } from '../../../src/engine/planning/plan-run.ts';
@@ -8,7 +9,6 @@ import type { MachinePatchStage, PreflightCheckScope, Runtime } from '../../../s
 import type { RunTrigger } from '../../../src/gates/admission/admission.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import type { Rollback } from '../../../src/model/run/rollback.ts';
-import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness, type HarnessOptions } from '../harness.ts';
 import { withScope } from '../../builders/run-spec.ts';
@@ -36,6 +36,11 @@ async function approveCurrentPlan(harness: EngineHarness): Promise<void> {
   await harness.drive(saveApproval(runtime.ports.store, { digest, atMs: harness.clock.now() }));
 }
 
+/** Every harness has the same cluster, and so the same plan. */
+const currentDigest = await createRun({}).then(async (harness) =>
+  computePlanDigest(await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []))),
+);
+
 async function isApproved({ runtime }: EngineHarness): Promise<boolean> {
   return (await readApproval(runtime.ports.store)) !== undefined;
 }
@@ -57,7 +62,7 @@ test('checks and plans the selected nodes, and stores the plan with the state th
   const [made] = harness.listEvents('plan.made');
   assert.deepEqual([made?.plan.nodePlans.map(({ node }) => node), made?.findings], [['pve2'], [finding]]);
   assert.deepEqual(scopes, [{ run: '20260301-0400-0a84', only: ['pve2'], refreshed: true, accepted: ['pve2/clock'] }]);
-  assert.match(harness.disk.files.get('runs/20260301-0400-0a84/plan.json') ?? '', /"tracks"/);
+  assert.match(harness.disk.files.get('runs/20260301-0400-0a84/plan.json') ?? '', /"nodePlans"/);
   assert.match(harness.disk.files.get('runs/20260301-0400-0a84/snapshot.json') ?? '', /"ownNode"/);
 });
 
@@ -103,10 +108,8 @@ for (const [run, options, trigger, isKept] of uses)
     assert.equal(await isApproved(harness), isKept);
   });
 
-test('runs a requested plan that was saved under an older digest, and uses the approval up', async () => {
-  const harness = await createRun({ began: { approved: otherDigest } });
-  const plan = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
-  harness.disk.files.set(`plans/01-${otherDigest}.json`, JSON.stringify(toStored(plan, planLayout)));
+test('runs a requested plan, and uses the approval up', async () => {
+  const harness = await createRun({ began: { approved: currentDigest } });
   await approveCurrentPlan(harness);
   await harness.drive(admit(harness, operator));
   assert.deepEqual([harness.listEvents('plan.made').length, await isApproved(harness)], [1, false]);
@@ -161,8 +164,8 @@ test('advises to repeat a rollback whose confirmed plan has changed', async () =
 const records: readonly [title: string, options: HarnessOptions, trigger: RunTrigger, isSamePlan: boolean, isNamed: boolean][] = [
   ["names the approver of the timer's run", byTimer, timer, true, true],
   ["names the approver of the timer's run that does less than was approved", byTimer, timer, false, true],
-  ['names the approver of the plan that an operator has asked for', { began: { approved: otherDigest } }, operator, true, true],
-  ['names no approver if the operator has asked for another plan', { began: { approved: otherDigest } }, operator, false, false],
+  ['names the approver of the plan that an operator has asked for', { began: { approved: currentDigest } }, operator, true, true],
+  ['names no approver if the operator has asked for another plan', { began: { approved: currentDigest } }, operator, false, false],
   ['names no approver of a run that does not use the approval', {}, operator, true, false],
 ];
 for (const [title, options, trigger, isSamePlan, isNamed] of records)
@@ -170,7 +173,6 @@ for (const [title, options, trigger, isSamePlan, isNamed] of records)
     const harness = await createRun(options);
     const { store } = harness.runtime.ports;
     const plan = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
-    harness.disk.files.set(`plans/01-${otherDigest}.json`, JSON.stringify(toStored(plan, planLayout)));
     const approved = isSamePlan ? plan : { ...plan, machines: [buildTestMachinePlan()] };
     const approval = { digest: await harness.drive(savePlanByDigest(store, approved)), atMs: 1000, by: 'ada', reason: 'CHG-7' };
     await harness.drive(saveApproval(store, approval));
@@ -179,9 +181,7 @@ for (const [title, options, trigger, isSamePlan, isNamed] of records)
   });
 
 test('runs the plan that an operator has asked for without any approval', async () => {
-  const harness = await createRun({ began: { approved: otherDigest } });
-  const plan = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
-  harness.disk.files.set(`plans/01-${otherDigest}.json`, JSON.stringify(toStored(plan, planLayout)));
+  const harness = await createRun({ began: { approved: currentDigest } });
   await harness.drive(admit(harness, operator));
   assert.deepEqual(
     harness.listEvents('plan.made').map(({ approval }) => approval),

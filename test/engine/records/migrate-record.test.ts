@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { withUpgradedState } from '../../../src/upgrade/state-files.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { readMachineRecords } from '../../../src/engine/records/record-store.ts';
@@ -18,7 +19,7 @@ for (const [when, files] of Object.entries(states))
   test(`the records of 0.7.0 from ${when} keep their problems, dates and held backup`, async () => {
     const disk = new SimDisk(new VirtualClock());
     for (const [path, text] of Object.entries(files)) disk.files.set(path, text);
-    const records = await readMachineRecords(disk.open());
+    const records = await readMachineRecords(withUpgradedState(disk.open()));
     const problems = listOpenProblems(records);
     assert.deepEqual(
       problems.map(({ kind, sinceMs }) => `${kind} ${getDay(sinceMs)}`),
@@ -43,6 +44,9 @@ test('a machine keeps the date on which 0.7.0 has patched it, also without that 
   const disk = new SimDisk(new VirtualClock());
   for (const path of ['metrics.json', 'inventory/machines.json']) {
     disk.files.set(path, files[path] ?? '');
-    assert.equal((await readMachineRecords(disk.open())).find(({ title }) => title === 'nas')?.patchDates?.patchedAtMs, 1772338180779.461);
+    assert.equal(
+      (await readMachineRecords(withUpgradedState(disk.open()))).find(({ title }) => title === 'nas')?.patchDates?.patchedAtMs,
+      1772338180779.461,
+    );
   }
 });

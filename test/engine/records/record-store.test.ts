@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { withUpgradedState } from '../../../src/upgrade/state-files.ts';
 import { readMachineRecords } from '../../../src/engine/records/record-store.ts';
 import { buildContainer, NightlySite, securityFix } from './nightly-site.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
@@ -81,7 +82,7 @@ test("offers an unknown command for a copy only if the file's advice was marked"
   const machines = [{ title: 'ct 110 (wiki)', guest: { kind: 'lxc', vmid: 110 }, copies }];
   const readAdvice = async (hasMarkedAdvice?: true): Promise<unknown> => {
     await program.clock.drive(store.write('inventory/machines.json', JSON.stringify({ version: 2, hasMarkedAdvice, machines })));
-    return (await readMachineRecords(store))[0]?.copies?.[0]?.advice;
+    return (await readMachineRecords(withUpgradedState(store)))[0]?.copies?.[0]?.advice;
   };
   assert.deepEqual(await readAdvice(), [{ text: 'run: pct destroy 900' }]);
   assert.deepEqual(await readAdvice(true), advice);

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { omitUndefined } from '../../../src/model/omit-undefined.ts';
+import { updateCommandResults } from '../../../src/model/run/update-command-result.ts';
 import { replayJournalEntries } from '../../../src/engine/journal/run-state-reducer.ts';
 import type { RunState } from '../../../src/engine/journal/run-state.ts';
 import { findCopyOfTurn, addCopiesOfRun, hasChangedSoftware, listCopiesBeforeTurn } from '../../../src/engine/records/run-copies.ts';
@@ -38,9 +40,9 @@ const check = (checked: GuestCopy, state: CopyCheck['state'], subject = title): 
 });
 const turn = (spec: Partial<TurnSpec> = {}): readonly RunEvent[] =>
   buildTurnEvents({ done: ['look', 'vzdump', 'upgrade', 'prove'], volume: 'new', end: {}, ...spec });
-const command = (detail: string): readonly RunEvent[] =>
+const command = (detail: string, commandResult = updateCommandResults.find((result) => result === detail)): readonly RunEvent[] =>
   turn({ done: ['vzdump', 'update-app', 'prove'] }).map((event) =>
-    event.type === 'step.done' && event.step.endsWith('update-app') ? { ...event, detail } : event,
+    event.type === 'step.done' && event.step.endsWith('update-app') ? { ...event, detail, ...omitUndefined({ commandResult }) } : event,
   );
 
 const [a, b] = [copy('a'), copy('b')];

@@ -6,7 +6,7 @@ import { updateTrialsPath } from '../../../src/model/kernels/update-trials.ts';
 import { simulatedPrograms } from '../../../sim/commands/index.ts';
 import { container, installUnattended, newKernel } from './unattended-site.ts';
 
-const settings = 'guests.default: shutdown';
+const settings = 'guests.policy.all: shutdown';
 
 const snapshotSettings = `guests.patch: { type:ct: { snapshot: true } }
 schedules: { monthly: { schedule: [first sunday 04:00] } }`;

@@ -7,7 +7,7 @@ test('refreshes and downloads again in a later window after a kill during the re
 world: three-nodes
 due: [pve2, pve3]
 guests: { 120: { name: shop, on: pve1, config: { agent: '1' }, inside: { system: alpine, pending: [{ name: nginx, from: 1.26.3-r0, to: 1.26.3-r1 }] } } }
-config: { windows: ['sun 04:00-04:04', 'sun 05:00-09:00'], time_zone: UTC, guests: { default: shutdown, patch: { 120: shop } } }
+config: { windows: ['sun 04:00-04:04', 'sun 05:00-09:00'], time_zone: UTC, guests: { policy: { all: shutdown }, patch: { 120: shop } } }
 do:
   - { when: +1h after run paused, person: resumes }
   - { when: guests/vm 120 (shop)/apk-refresh started, only: 2nd, kill: agent, restart-after: 5m }

@@ -1,12 +1,12 @@
 /** Tests each decision of a takeover on its own. `test/cli/commands/rollback-handover.test.ts` has the whole runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import { readResumeMarker, writeResumeMarker } from '../../../src/engine/stored-runs/stored-runs.ts';
 import type { RunOptions } from '../../../src/engine/run-execution/execute-run.ts';
 import { admitHandover, completeInterruptedHandover, findRunAwaitingRollback } from '../../../src/engine/start-and-resume/take-over.ts';
 import { savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
 import type { OperatorTrigger } from '../../../src/gates/admission/admission.ts';
-import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import type { RollbackHandover } from '../../../src/model/run/handover.ts';
 import type { Rollback } from '../../../src/model/run/rollback.ts';
@@ -63,13 +63,12 @@ test('refuses a rollback that is impossible or that a check blocks', async () =>
   assert.deepEqual([await blocked.admit(), blocked.calls], [{ kind: 'blocked', findings: [blocker] }, ['1 findings']]);
 });
 
-test('admits the confirmed plan, even under an older digest', async () => {
-  const { harness, admit } = await create();
+test('admits the confirmed plan', async () => {
+  const { admit } = await create();
   const first = await admit();
   assert.ok('plan' in first);
-  harness.disk.files.set(`plans/01-${digest}.json`, JSON.stringify(toStored(first.plan, planLayout)));
-  const confirmed = await admit({ plan: digest });
-  assert.equal('approved' in confirmed && confirmed.approved, digest);
+  const confirmed = await admit({ plan: computePlanDigest(first.plan) });
+  assert.equal('approved' in confirmed && confirmed.approved, computePlanDigest(first.plan));
 });
 
 test('refuses if another plan was confirmed', async () => {
@@ -112,7 +111,7 @@ test('begins the awaited rollback with its plan, the changes that are left to it
   assert.deepEqual([state.only, state.approved, state.plan], [['pve2'], digest, begun.plan]);
   assert.deepEqual(calls, ['run.began', 'plan.made', `replaced ${run}`]);
   assert.equal(await readResumeMarker(harness.runtime.ports.store), state.run);
-  assert.match(harness.disk.files.get(`runs/${state.run}/plan.json`) ?? '', /"tracks"/);
+  assert.match(harness.disk.files.get(`runs/${state.run}/plan.json`) ?? '', /"nodePlans"/);
 });
 
 test('the rollback inherits nothing that was only predicted, and gets an unused id', async () => {

@@ -114,12 +114,6 @@ const verdicts: Readonly<Record<string, readonly [Partial<RunAdmissionRequest>, 
     'blocked',
   ],
   'an unplanned run that was begun for this plan': [{ config: approvedPlans, run: { ...running, approved: digest } }, 'admit'],
-  'an unplanned run that 0.3.0 began for this plan': [{ run: { ...running, approved: '6997dc66aed2' }, requestedPlan: plan }, 'admit'],
-  'an unplanned run that 0.3.0 began for another plan': [
-    { run: { ...running, approved: '6997dc66aed2' }, requestedPlan: plan, plan: otherPackages },
-    'plan-changed',
-  ],
-  'a plan that was approved with 0.3.0': [{ config: approvedPlans, approval: { digest: '6997dc66aed2', plan } }, 'admit'],
   'an unplanned run that was begun for another plan': [{ run: { ...running, approved: digest }, plan: withReboot }, 'plan-changed'],
 };
 for (const [what, [request, kind]] of Object.entries(verdicts))

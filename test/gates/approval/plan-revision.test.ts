@@ -188,15 +188,11 @@ test('only a run that is not bound installs other packages in a later window', (
 });
 
 test('admits a restart after the upgrade only if the plan announced it for that machine', () => {
-  const admits = (changes: Partial<MachinePlan>, run = {}, name = 'nas') =>
-    admitLateRestart(name, { admitted: machine({ node: 'nas', steps: [], ...changes }), run, config });
+  const admits = (changes: Partial<MachinePlan>, name = 'nas') => admitLateRestart(name, machine({ node: 'nas', steps: [], ...changes }));
   const announced = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
-  assert.deepEqual([admits(announced), admits(announced, bound), admits(announced, {}, 'other')], [true, true, false]);
-  assert.deepEqual([admits({}), admits({}, bound)], [false, false]);
-  const admitsReboot = (steps: NodePlan['steps']) => admitLateRestart('pve2', { admitted: node({ node: 'pve2', steps }), run: {}, config });
+  assert.deepEqual([admits(announced), admits(announced, 'other'), admits({})], [true, false, false]);
+  const admitsReboot = (steps: NodePlan['steps']) => admitLateRestart('pve2', node({ node: 'pve2', steps }));
   assert.deepEqual([admitsReboot([upgrade, reboot]), admitsReboot([upgrade])], [true, false]);
-  const noteOfEarlierRelease = { note: 'is restarted if old code of libssl3t64 is still in use after the upgrade' };
-  assert.deepEqual([admits(noteOfEarlierRelease), admits(noteOfEarlierRelease, bound)], [true, false]);
 });
 
 const drain = buildNodeStep('drain', { why: 'drain: always' });

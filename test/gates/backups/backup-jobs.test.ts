@@ -96,6 +96,6 @@ test("a guest's upgrade takes away its storages, unless a step of its own waits 
 
 test("a node's reboot takes away the storages of a guest, unless that migrates live", () => {
   const plan = buildTestNodePlan({ node: 'pve3', rebootReasons: ['kernel'] });
-  const list = (policy: string) => getNodeTurnScope(plan, cluster, config({ guests: { default: policy } })).storages;
+  const list = (policy: string) => getNodeTurnScope(plan, cluster, config({ guests: { policy: { all: policy } } })).storages;
   assert.deepEqual(['shutdown', 'leave', 'migrate'].map(list), [['pbs'], ['pbs'], []]);
 });

@@ -39,7 +39,7 @@ for (const [title, turn, keys, isTried] of [
   ['a wrong name', {}, { guests: { canaries: { 102: 'shop' } } }, false],
   ['a drained node to which it does not return', {}, staying, false],
   ['a node that it does not leave', { drainScope: 'none' }, staying, true],
-  ['a node with which it is shut down', {}, { ...staying, guests: { canaries, default: 'shutdown' } }, true],
+  ['a node with which it is shut down', {}, { ...staying, guests: { canaries, policy: { all: 'shutdown' } } }, true],
 ] as const)
   test(`${isTried ? 'uses' : 'does not use'} a canary for ${title}`, () =>
     assert.deepEqual(

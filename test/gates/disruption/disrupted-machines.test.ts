@@ -29,7 +29,7 @@ guests:
   207: { kind: lxc, name: 'off', on: pve1, status: stopped }
   208: { kind: lxc, name: makes-room, on: pve2 }
 config:
-  guests: { by_vmid: { 202: shutdown, 203: leave } }
+  guests: { policy: { 202: shutdown, 203: leave } }
   machines: { backup: { kind: linux, vmid: 202, name: stops } }
 expect: { run: finished }`,
   'scenario.yaml',

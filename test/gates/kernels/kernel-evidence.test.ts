@@ -120,10 +120,3 @@ test('clears a silence only if the journal shows a shutdown', () => {
   assert.equal(addEvidence({ record, state })[0]?.failure, undefined);
   assert.equal(addEvidence({ record, state: { bootFindings: {} } })[0]?.failure?.cause, 'went-down');
 });
-
-test('drops a harmless line of 0.6.0 only when the log can be read', () => {
-  const detail = 'new kernel errors on pve3: Memory cgroup out of memory: Killed process # (java)';
-  const record = { failure: { cause: 'errors', detail } } as const;
-  assert.equal(addEvidence({ record })[0]?.failure, undefined);
-  assert.equal(addEvidence({ record, facts: { kernelErrors: unknownValue('timeout') } })[0]?.failure?.cause, 'errors');
-});

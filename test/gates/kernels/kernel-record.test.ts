@@ -11,24 +11,6 @@ import type { NodeProblem } from '../../../src/model/cluster/node-health.ts';
 import type { KernelFailure, KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 
 const record: KernelRecord = { node: 'pve3', kernel: '6.17.4-2-pve', run: 'first', stage: 'verified', bootId: 'a', companions: [] };
-const kill = 'Memory cgroup out of memory: Killed process # (java) total-vm:4212340kB';
-
-const stored: readonly (readonly [what: string, lines: string, bootId: string, result: KernelFailure | 'kept' | undefined])[] = [
-  ['harmless lines', `${kill} / x86/cpu: SGX disabled or unsupported by BIOS.`, 'b', undefined],
-  ['a fault after a harmless line', `${kill} / ata3.#: failed command: READ FPDMA QUEUED`, 'a', 'kept'],
-  ['further lines that are still in the log', `${kill} / ${kill} / ${kill} and 12 more`, 'a', undefined],
-  ['further lines that a reboot has erased', `${kill} / ${kill} / ${kill} and 12 more`, 'b', 'kept'],
-  ['a harmless line after other damage', `${kill}; earlier: eno1 is down`, 'a', { cause: 'unhealthy', detail: 'eno1 is down' }],
-  ['a harmless line beside other damage', `${kill}; osd.2 is down`, 'a', { cause: 'unhealthy', detail: 'osd.2 is down' }],
-];
-for (const [what, lines, bootId, result] of stored)
-  test(`${result === undefined ? 'drops' : 'keeps'} a failure that 0.6.0 has stored for ${what}`, () => {
-    const failure: KernelFailure = { cause: 'errors', detail: `new kernel errors on pve3: ${lines}` };
-    assert.deepEqual(
-      advanceKernelRecord({ ...record, failure }, { type: 'log-read', bootId }).failure,
-      result === 'kept' ? failure : result,
-    );
-  });
 
 for (const [first, second, cause, detail] of [
   ['unhealthy', 'unhealthy', 'unhealthy', 'second'],

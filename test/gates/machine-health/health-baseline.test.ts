@@ -18,14 +18,14 @@ import { buildReading, buildWorkload } from '../../builders/workloads.ts';
 
 const unreadable = unknownValue('no answer');
 const server = { machines: { backup: { kind: 'pbs', vmid: 120, name: 'shop' } } };
-const excluding = { never_patch_tags: ['old', 'fragile'] };
+const excluding = { patch: { 'tag:old': 'never', 'tag:fragile': 'never' } };
 
 for (const [how, keys, isEnrolled] of [
   ['is not listed', {}, false],
   ['is listed', { guests: { patch: { 120: 'shop' } } }, true],
   ['has taken over a listed VMID', { guests: { patch: { 120: 'wiki' } } }, false],
-  ['has a selected tag', { guests: { patch_tags: ['web'] } }, true],
-  ['is listed, but has an excluded tag', { guests: { patch: { 120: 'shop' }, ...excluding } }, false],
+  ['has a selected tag', { guests: { patch: { 'tag:web': true } } }, true],
+  ['is listed, but has an excluded tag', { guests: { patch: { 120: 'shop', ...excluding.patch } } }, false],
   ['is excluded by its type', { guests: { patch: { all: true, 'type:ct': false } } }, false],
   ['is selected by its name', { guests: { patch: { shop: true, 'type:ct': false } } }, true],
   ['has tags that disagree', { guests: { patch: { 'tag:web': true, 'tag:fragile': false } } }, false],

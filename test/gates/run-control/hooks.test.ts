@@ -158,15 +158,5 @@ for (const [state, last, expected] of blockingCases)
   test(`${expected ? 'blocks' : 'allows'} a disruption if the "after" command ${state}`, () =>
     assert.equal(doesFailedHookBlockDisruption(last, node), expected));
 
-const nodeHook = { name: 'balancer', subjects: ['pve2'] };
-for (const [title, manualNode, plan, expected] of [
-  ['a patch run without a plan', undefined, undefined, true],
-  ['a patch run whose plan has no hooks', undefined, {}, true],
-  ['a drain without a plan', 'pve2', undefined, false],
-  ['a drain whose plan has no hooks', 'pve2', {}, false],
-  ['a drain whose plan has a hook for the node', 'pve2', { hooks: [nodeHook] }, false],
-  ['a drain that was planned with them', 'pve2', { hooks: [nodeHook, { name: 'ping', subjects: ['the run'] }] }, true],
-] as const)
-  test(`${title} ${expected ? 'calls' : 'does not call'} the hooks of the whole run`, () => {
-    assert.equal(callsWholeRunHooks(manualNode, plan), expected);
-  });
+test('a patch run calls the hooks of the whole run, and a drain does not', () =>
+  assert.deepEqual([undefined, 'pve2'].map(callsWholeRunHooks), [true, false]));

@@ -20,9 +20,9 @@ const cluster = (guests: readonly GuestFacts[], storageServers: Readonly<Record<
   ...clusterState({ guests, ha: knownValue(ha([])) }),
   storageServers,
 });
-const policies = (by_vmid: Readonly<Record<number, GuestPolicy>>) => config({ guests: { by_vmid } });
-const summarize = (seen: ClusterState, by_vmid: Readonly<Record<number, GuestPolicy>>) =>
-  forecastStorageOutages(pve2, seen, policies(by_vmid)).map(({ provider, moves, storages, consumers }) => ({
+const policies = (policy: Readonly<Record<number, GuestPolicy>>) => config({ guests: { policy } });
+const summarize = (seen: ClusterState, policy: Readonly<Record<number, GuestPolicy>>) =>
+  forecastStorageOutages(pve2, seen, policies(policy)).map(({ provider, moves, storages, consumers }) => ({
     provider: provider?.vmid,
     moves,
     storages,

@@ -127,6 +127,3 @@ test('forgets a running fix after 90 days, but never one that waits for a restar
     'source 2 installed since 1',
   ]);
 });
-
-test("drops a kernel's CVEs that an earlier release has recorded for its headers", () =>
-  assert.deepEqual(advance(fix(['linux-libc-dev'], { package: 'linux', state: 'running' }), facts({ 'linux-libc-dev': '2' })), []));

@@ -48,21 +48,21 @@ for (const [obligation, policy, who, where, method] of cases)
   test(obligation, () => assert.equal(chooseEvacuationMethodForPolicy(policy, who, where), method));
 
 test('neither evacuates nor migrates a guest whose policy is leave', () => {
-  assert.equal(mustEvacuateGuestBeforeReboot(guest(101), usual, config({ guests: { default: 'leave' } })), false);
+  assert.equal(mustEvacuateGuestBeforeReboot(guest(101), usual, config({ guests: { policy: { all: 'leave' } } })), false);
   assert.equal(mustEvacuateGuestBeforeReboot(guest(101), usual, config()), true);
   assert.equal(evacuationNeedsTargetNode('leave'), false);
 });
 
 test('ignores any tag that has no policy', () => {
-  const by_tag = { pinned: 'block' } as const;
+  const policy = { 'tag:pinned': 'block' } as const;
   for (const tag of ['constructor', 'valueof', 'toString', '__proto__'])
-    assert.equal(getGuestPolicy(guest(101, { tags: [tag] }), config({ guests: { by_tag } })), 'migrate', tag);
+    assert.equal(getGuestPolicy(guest(101, { tags: [tag] }), config({ guests: { policy } })), 'migrate', tag);
 });
 
 test('blocks the reboot if tags have conflicting policies', () => {
-  const by_tag = { a: 'migrate', b: 'leave' };
-  assert.equal(getGuestPolicy(guest(101, { tags: ['a', 'b'] }), config({ guests: { by_tag } })), 'block');
-  assert.equal(getGuestPolicy(guest(101, { tags: ['b'] }), config({ guests: { by_tag } })), 'leave');
+  const policy = { 'tag:a': 'migrate', 'tag:b': 'leave' };
+  assert.equal(getGuestPolicy(guest(101, { tags: ['a', 'b'] }), config({ guests: { policy } })), 'block');
+  assert.equal(getGuestPolicy(guest(101, { tags: ['b'] }), config({ guests: { policy } })), 'leave');
 });
 
 const old = knownValue([{ target: 'pve2', lastSyncS: knownValue(takenAtMs / 1000 - 7200) }]);

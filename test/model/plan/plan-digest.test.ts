@@ -12,7 +12,6 @@ import type { WithholdingCause } from '../../../src/model/packages/package-set.t
 import type { DisruptedGuest, MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
 import type { RollbackSave } from '../../../src/model/plan/rollback-save.ts';
 import type { ExporterRef, MachineStep, NetworkDeviceRef } from '../../../src/model/plan/step.ts';
-import { maskPlannedHook } from '../../../src/model/hooks/hook-secrets.ts';
 import {
   buildMachineStep,
   buildTestMachinePlan,
@@ -172,12 +171,6 @@ const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothi
   ['another reboot method', withReboot({ by: 'soft' }), withReboot({ by: 'quick' }), 'the digest only'],
   ['another firmware to install', firmware, withMachine(devicePlan({ version: '7.3', installedVersion: '7.1' })), 'the digest only'],
   ['another installed firmware', firmware, withMachine(devicePlan({ version: '7.2', installedVersion: '7.0' })), 'the digest only'],
-  [
-    'a firmware version that 0.3.0 stored in words',
-    withMachine(devicePlan({ version: '7.2' }, { plannedWork: ['firmware 7.2 instead of 7.1, with a restart'] })),
-    firmware,
-    'nothing',
-  ],
   ['a restart over SSH', withMachine(devicePlan({})), withMachine(devicePlan({ isAway: true })), 'what is approved'],
   ['the days that a certificate has left', certificate('issue', 'expires in 3 days'), certificate('issue', 'expires in 2 days'), 'nothing'],
   ['a renewal instead of a reload', certificate('prove', ''), certificate('issue', ''), 'what is approved'],
@@ -190,7 +183,7 @@ for (const [change, before, after, result] of pairs)
     assert.equal(isCoveredWithOtherUpdates(before, after), result !== 'what is approved');
   });
 
-test('matches a plan by its digest, or by the plan that an earlier release saved under another digest', () => {
+test('matches a plan by its digest, or by the plan that was saved under that digest', () => {
   assert.equal(referenceMatchesPlan({ digest: 'e1ff2239af0f' }, buildTestPlan()), true);
   assert.equal(referenceMatchesPlan({ digest: '6997dc66aed2', plan: buildTestPlan() }, buildTestPlan()), true);
   assert.equal(referenceMatchesPlan({ digest: '6997dc66aed2' }, buildTestPlan()), false);
@@ -426,13 +419,6 @@ test('keeps the digest if only the explanation for a withheld update changes', (
   assert.equal(hashReason('breaks passthrough'), hashReason('breaks the GPU'));
 });
 
-test('matches a plan that 0.4.0 saved with a secret in a hook, unless that secret has changed', () => {
-  const hook = (token: string) => ({ name: 'pool', before: ['/bin/a', '--token', token], subjects: ['pve2'] });
-  const reference = { digest: '6997dc66aed2', plan: buildTestPlan({ hooks: [hook('first')] }) };
-  assert.equal(referenceMatchesPlan(reference, buildTestPlan({ hooks: [maskPlannedHook(hook('first'))] })), true);
-  assert.equal(referenceMatchesPlan(reference, buildTestPlan({ hooks: [maskPlannedHook(hook('second'))] })), false);
-});
-
 test('computes a stable digest for targets, rollbacks, canaries, Ceph restarts, withheld updates, update commands and hooks', () => {
   const steps = [
     rejectStep('pve-qemu-kvm', '10.1.2-1'),
@@ -468,7 +454,7 @@ test('the digest covers a possible restart, but not its causes', () => {
 });
 
 test('a reference matches a plan with other possible restarts, but allows only its own', () => {
-  for (const reference of [{ digest: computePlanDigest(quiet) }, { digest: '6997dc66aed2', plan: quiet }]) {
+  for (const reference of [{ digest: computePlanDigest(quiet) }, { digest: computePlanDigest(quiet), plan: quiet }]) {
     assert.equal(referenceMatchesPlan(reference, mayRestart), true);
     assert.deepEqual(limitPlanToReference(reference, mayRestart), quiet);
   }

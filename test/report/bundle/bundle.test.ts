@@ -239,7 +239,7 @@ test('removes the logins of people from the journal and from texts', () => {
 });
 
 test('removes names, ssh logins and hosts of patched guests from the configuration', () => {
-  const guests = { default: 'shutdown', patch: { 110: 'payroll', 111: { name: 'wiki', ssh: 'jsmith@192.0.2.9' } } };
+  const guests = { policy: { all: 'shutdown' }, patch: { 110: 'payroll', 111: { name: 'wiki', ssh: 'jsmith@192.0.2.9' } } };
   const text = textOf(bundled(untilPaused, {}, { guests }));
   assert.doesNotMatch(text, /payroll|wiki|jsmith|192\.0\.2\.9/);
   assert.match(text, /"all": "shutdown"/);

@@ -10,7 +10,7 @@ guests:
     tags: [weekly]
     config: { entrypoint: '/start.sh serve' }
     inside: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }] }
-config: { guests: { patch_tags: [weekly] } }
+config: { guests: { patch: { tag:weekly: true } } }
 do:
   - { when: start, call: lies, host: ct 121 (app), command: systemctl, times: 9999, says: '', complains: 'systemctl: not found', exit: 127 }
 expect: { run: finished }

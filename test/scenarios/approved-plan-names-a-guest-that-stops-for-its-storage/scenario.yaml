@@ -6,7 +6,7 @@ storages: { tank: { type: nfs, served-by: 110 } }
 guests:
   110: { name: nas, on: pve2, storage: local }
   101: { storage: tank }
-config: { excluded_nodes: [pve1, pve3], guests: { default: shutdown } }
+config: { nodes: { pve1: { patch: false }, pve3: { patch: false } }, guests: { policy: { all: shutdown } } }
 expect:
   run: finished
   guests: { 101: { running: true, interruptions: 1 } }

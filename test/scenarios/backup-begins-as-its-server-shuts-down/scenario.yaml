@@ -12,7 +12,7 @@ guests:
       stores: { tank: '' }
       work: [{ task: backup, of: tank:vm/105, after: 45s, for: 10m }]
 config:
-  guests: { by_vmid: { '102': restart } }
+  guests: { policy: { 102: restart } }
   machines: { backup: { kind: pbs, vmid: 102, name: backup } }
 expect:
   run: finished

@@ -4,5 +4,5 @@ due: [pve2]
 guests:
   102: { backup: { of-destroyed: lxc } }
   110: { kind: lxc, name: dns, on: pve2, backup: { of-destroyed: lxc } }
-config: { backups: { newest: 2d }, guests: { default: shutdown } }
+config: { backups: { newest: 2d }, guests: { policy: { all: shutdown } } }
 expect: { run: blocked }

@@ -13,7 +13,7 @@ guests:
       stores: { tank: '' }
       work: [{ task: backup, of: 'tank:host/laptop', after: 60s, for: 12m }]
 config:
-  guests: { by_vmid: { 110: shutdown } }
+  guests: { policy: { 110: shutdown } }
   machines: { backup: { kind: pbs, vmid: 110, name: pbs } }
 expect:
   run: finished

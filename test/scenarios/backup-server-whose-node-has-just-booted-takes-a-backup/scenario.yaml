@@ -14,7 +14,7 @@ guests:
       stores: { tank: '' }
 config:
   drain: always
-  guests: { by_vmid: { 110: shutdown } }
+  guests: { policy: { 110: shutdown } }
   machines: { backup: { kind: pbs, vmid: 110, name: pbs } }
 do:
   - { when: pve/pve2/drain started, node: pve2, does: power-cycles }

@@ -5,7 +5,7 @@ guests:
   102: { config: { hostpci0: 'mapping=gpu,mdev=nvidia-259' }, tags: [gpu] }
   103: { config: { hostpci0: 'mapping=gpu,mdev=nvidia-259' }, tags: [gpu] }
 mappings: { gpu: { kind: pci, nodes: [pve2, pve3] } }
-config: { guests: { by_tag: { gpu: shutdown } } }
+config: { guests: { policy: { tag:gpu: shutdown } } }
 do:
   - { when: pve2 goes down, guest: 102, does: fails-to-start }
 expect:

@@ -5,7 +5,7 @@ storages: { tank: { type: nfs, served-by: 110 } }
 guests:
   110: { name: truenas, on: pve2, storage: local, shutdown-time: 20s }
   101: { storage: tank }
-config: { guests: { by_vmid: { 110: shutdown, 101: shutdown } } }
+config: { guests: { policy: { 101: shutdown, 110: shutdown } } }
 do:
   - { when: +5m after run drained, node: pve2, does: down }
   - { when: +20m after run drained, person: abandons }

@@ -5,7 +5,7 @@ storages: { tank: { type: nfs, served-by: 110 } }
 guests:
   110: { name: truenas, on: pve2, shutdown-time: 16m, ha: { state: started } }
   101: { storage: tank }
-config: { guests: { by_vmid: { 110: shutdown, 101: shutdown } } }
+config: { guests: { policy: { 101: shutdown, 110: shutdown } } }
 do:
   - { when: +1m after run paused, person: abandons }
 expect: { run: abandoned, guests: { 101: { running: false } } }

@@ -2,7 +2,7 @@ intent: A cancelled run must report that the node of a stopped HA guest does not
 world: three-nodes
 due: [pve2]
 guests: { 102: { ha: { state: started }, on-boot: false } }
-config: { guests: { by_vmid: { 102: shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - { when: pve2 goes down, node: pve2, does: never-returns }
   - { when: +5m after run paused, person: abandons }

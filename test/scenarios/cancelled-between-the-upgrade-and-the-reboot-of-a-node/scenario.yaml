@@ -4,7 +4,7 @@ due: [ pve2 ]
 alertmanager: 192.0.2.9:9093
 config:
   alertmanager: { server: http://192.0.2.9:9093, wait_for: [ DiskFailing ] }
-  guests: { by_vmid: { 102: shutdown } }
+  guests: { policy: { 102: shutdown } }
 do:
   - when: package libc6 changes on pve2
     alertmanager: receives

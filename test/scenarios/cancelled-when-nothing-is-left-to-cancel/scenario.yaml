@@ -6,7 +6,7 @@ guests:
   101: { storage: tank }
   103: { storage: tank }
   110: { name: truenas, on: pve2, storage: local }
-config: { guests: { by_vmid: { 101: shutdown, 103: shutdown, 110: shutdown } } }
+config: { guests: { policy: { 101: shutdown, 103: shutdown, 110: shutdown } } }
 do: [ { when: pve2 goes down, person: stops } ]
 expect:
   run: finished

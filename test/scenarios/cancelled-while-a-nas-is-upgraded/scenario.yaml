@@ -13,6 +13,6 @@ machines:
     services: [ smbd.service ]
 config:
   machines: { nas: { kind: omv, host: 192.0.2.5 } }
-  guests: { by_vmid: { 104: shutdown, 105: shutdown } }
+  guests: { policy: { 104: shutdown, 105: shutdown } }
 do: [ { when: +2s after machines/nas/upgrade started, person: stops } ]
 expect: { run: abandoned, guests: { each: { running: true, at-home: true } } }

@@ -2,7 +2,7 @@ intent: A cancellation that arrives while a pause still starts guests must end t
 world: three-nodes
 due: [pve2]
 guests: { 102: { storage: local } }
-config: { drain: always, guests: { by_vmid: { 102: shutdown } } }
+config: { drain: always, guests: { policy: { 102: shutdown } } }
 do:
   - { when: pve/pve2/drain done, person: pauses }
   - { when: put-back/pve2/return started, person: stops }

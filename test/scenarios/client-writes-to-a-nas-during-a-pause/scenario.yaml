@@ -13,7 +13,7 @@ machines:
     services: [smbd.service]
     work: [{ writer: alice, of: /srv/data/x, after: 8m, for: 30m }]
 config:
-  guests: { by_vmid: { 104: shutdown, 105: shutdown } }
+  guests: { policy: { 104: shutdown, 105: shutdown } }
   machines: { nas: { kind: omv, host: 192.0.2.5 } }
 do:
   - when: +63s after machines/nas/quiet started

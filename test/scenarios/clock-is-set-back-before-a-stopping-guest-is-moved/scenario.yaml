@@ -2,7 +2,7 @@ intent: The migration of a VM that is still shutting down must not count as its 
 world: three-nodes
 due: [pve2]
 guests: { 102: { shutdown-time: 22m, on-boot: false } }
-config: { guests: { by_vmid: { 102: shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - { when: +8m after pve/pve2/stop-guests started, clock: is-set-back, by: 2h }
   - { when: +1m after run paused, guest: 102, is-moved-to: pve3 }

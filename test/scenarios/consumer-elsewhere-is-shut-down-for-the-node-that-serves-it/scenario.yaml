@@ -3,7 +3,7 @@ world: three-nodes
 due: [pve2]
 storages: { export: { type: nfs, server: 10.99.0.12 } }
 guests: { 103: { storage: export } }
-config: { guests: { by_vmid: { 103: shutdown } } }
+config: { guests: { policy: { 103: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1 } }

@@ -5,7 +5,7 @@ storages: { tank: { type: nfs, served-by: 110 } }
 guests:
   110: { name: truenas, on: pve1, storage: local, on-boot: false }
   102: { storage: tank, config: { startup: 'order=1' } }
-config: { guests: { by_vmid: { 110: shutdown, 102: shutdown } } }
+config: { guests: { policy: { 102: shutdown, 110: shutdown } } }
 expect:
   run: finished
   nodes: { pve1: { reboots: 1, packages-pending: 0 } }

@@ -7,7 +7,7 @@ guests:
   101: { storage: tank }
   102: { storage: tank, config: { startup: 'order=1' } }
   103: { storage: tank }
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -3,6 +3,6 @@ world: three-nodes
 due: [pve1]
 guests:
   120: { kind: lxc, name: feeds, on: pve1, memory: 1GiB, storage: local, inside: {} }
-config: { guests: { by_vmid: { 120: leave }, patch: { 120: feeds } } }
+config: { guests: { policy: { 120: leave }, patch: { 120: feeds } } }
 do: [{ when: start, guest: 120, restarts-without: service }]
 expect: { run: finished }

@@ -5,7 +5,7 @@ nodes: { pve2: { files: { /dev/ttyUSB0: '' } } }
 guests:
   120: { kind: lxc, name: zigbee, on: pve2, memory: 1GiB, config: { dev0: '/dev/ttyUSB0,gid=20' } }
   121: { kind: lxc, name: adguard, on: pve2, memory: 1GiB, config: { lxc.mount.entry: '/dev/ttyUSB0       dev/ttyUSB0       none bind,optional,create=file' } }
-config: { guests: { by_vmid: { '120': shutdown } } }
+config: { guests: { policy: { 120: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -4,7 +4,7 @@ due: [pve2, pve3]
 guests:
   103: { storage: local }
   120: { kind: lxc, name: feeds, on: pve3, memory: 1GiB, storage: local, status: stopped, on-boot: true, inside: {} }
-config: { guests: { by_vmid: { 103: shutdown, 120: leave }, patch: { 120: feeds } } }
+config: { guests: { policy: { 103: shutdown, 120: leave }, patch: { 120: feeds } } }
 do:
   - { when: start, guest: 120, restarts-without: service }
   - { when: pve/pve3/stop-guests started, person: starts-guest, guest: 120 }

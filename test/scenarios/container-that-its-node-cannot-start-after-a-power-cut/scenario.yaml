@@ -1,7 +1,7 @@
 intent: A container that lies still and locked after a power cut, because it was just being copied, must run again without a person
 world: three-nodes
 due: [pve2]
-config: { guests: { default: migrate-with-disks } }
+config: { guests: { policy: { all: migrate-with-disks } } }
 guests:
   210: { on: pve2, kind: lxc, memory: 2GiB, storage: local, disk: 20GiB }
 do:

@@ -1,7 +1,7 @@
 intent: Disks must not be copied to thin pools that they would fill, together or alone
 world: three-nodes
 due: [pve2]
-config: { guests: { default: migrate-with-disks } }
+config: { guests: { policy: { all: migrate-with-disks } } }
 storages: { local-lvm: { type: lvmthin, total: 400GiB, used: 250GiB } }
 guests:
   101: { storage: local-lvm }

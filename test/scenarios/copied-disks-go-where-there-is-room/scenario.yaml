@@ -1,7 +1,7 @@
 intent: Two guests whose disks do not fit into one thin pool together must go to two nodes, whichever has more memory
 world: three-nodes
 due: [pve2]
-config: { guests: { default: migrate-with-disks } }
+config: { guests: { policy: { all: migrate-with-disks } } }
 storages: { local-lvm: { type: lvmthin, total: 400GiB, used: 250GiB } }
 nodes: { pve3: { memory: 256GiB } }
 guests:

@@ -9,7 +9,7 @@ guests:
     on: pve2
     memory: 512MiB
     config: { lxc.cgroup2.devices.allow: 'c 508:* rwm', lxc.mount.entry: '/dev/nvidia-uvm dev/nvidia-uvm none bind,optional,create=file' }
-config: { guests: { by_vmid: { 121: shutdown } }, deadlines: { rejoin: 2 } }
+config: { guests: { policy: { 121: shutdown } }, deadlines: { rejoin: 2 } }
 do:
   - { when: pve2 goes down, node: pve2, changes-file: /dev/nvidia-uvm, to: 'c 511:0' }
 expect:

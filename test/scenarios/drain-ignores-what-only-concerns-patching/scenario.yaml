@@ -2,7 +2,7 @@ intent: A closed window, a hold, an exclusion, broken packages and a degraded po
 world: three-nodes
 drain: pve2
 nodes: { pve2: { hold: bad disk, zfs: degraded } }
-config: { windows: [wed 04:00-08:00], excluded_nodes: [pve2], reboot: never }
+config: { windows: [wed 04:00-08:00], nodes: { pve2: { patch: false } }, reboot: never }
 do:
   - { when: start, apt: half-configured, on: pve2, package: libc6 }
   - { when: start, node: pve2, does: loses-a-disk-of-its-fstab }

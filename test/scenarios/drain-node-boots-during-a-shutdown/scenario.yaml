@@ -2,7 +2,7 @@ intent: A node that boots during its drain must not count as drained until it ha
 world: three-nodes
 drain: pve2
 guests: { 102: { on-boot: true, shutdown-time: 1m } }
-config: { guests: { by_vmid: { 102: shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - { when: +10s after pve/pve2/drain started, node: pve2, does: power-cycles }
   - { when: +1h after run drained, person: undrains, node: pve2 }

@@ -5,7 +5,7 @@ storages: { tank: { type: nfs, served-by: 110 } }
 guests:
   110: { name: truenas, on: pve2, storage: local, on-boot: true, config: { startup: 'order=1,up=400' } }
   102: { storage: tank, on-boot: true, shutdown-time: 1m, config: { startup: 'order=2' } }
-config: { guests: { default: shutdown }, deadlines: { drain: 5 } }
+config: { guests: { policy: { all: shutdown } }, deadlines: { drain: 5 } }
 do:
   - { when: +8s after pve/pve2/drain started, node: pve2, does: power-cycles }
   - { when: +9s after pve/pve2/drain started, node: pve2, link: cut }

@@ -3,7 +3,7 @@ world: three-nodes
 due: [pve2]
 nodes: { pve3: { off: true } }
 guests: { 103: { on: pve1 } }
-config: { excluded_nodes: [pve3] }
+config: { nodes: { pve3: { patch: false } } }
 expect:
   run: blocked
   nodes: { each: { reboots: 0 } }

@@ -6,7 +6,7 @@ guests:
   111: { on: pve4, storage: shared }
   113: { on: pve4 }
   122: { on: pve4 }
-config: { excluded_nodes: [pve5] }
+config: { nodes: { pve5: { patch: false } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -1,6 +1,6 @@
 intent: Five nodes with HA guests, containers and a guest on a local disk must be patched, and only what policy allows may stop
 world: five-nodes
-config: { guests: { by_vmid: { '111': shutdown } } }
+config: { guests: { policy: { 111: shutdown } } }
 expect:
   run: finished
   nodes: { each: { packages-pending: 0, maintenance: false, member: true }, pve5: { reboots: 0 } }

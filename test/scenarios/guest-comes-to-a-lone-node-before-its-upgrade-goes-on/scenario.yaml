@@ -1,7 +1,7 @@
 intent: A guest that may be shut down and came before the upgrade went on must run until right before the reboot
 world: lone-node
 guests: { 101: { status: stopped, on-boot: false }, 120: { status: stopped, on-boot: false } }
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 do:
   - when: start
     call: fails

@@ -4,7 +4,7 @@ due: [pve3]
 guests:
   101: { memory: 40GiB }
   104: { kind: qemu, name: more, on: pve3, memory: 8GiB }
-config: { guests: { by_vmid: { '103': restart } }, return_guests: false, limits: { moves_at_once: 1 } }
+config: { guests: { policy: { 103: restart } }, return_guests: false, limits: { moves_at_once: 1 } }
 do:
   - { when: guest 104 starts moving, guest: 105, appears-on: pve2, memory: 40GiB }
 expect:

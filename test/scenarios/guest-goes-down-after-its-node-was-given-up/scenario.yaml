@@ -4,7 +4,7 @@ due: [pve2]
 guests:
   102: { shutdown-time: 5m, config: { startup: 'down=900' } }
   112: { on: pve2, name: deaf, memory: 2GiB, shutdown-time: never }
-config: { drain: always, limits: { failed_nodes: 1 }, attempts: { guest: 1 }, guests: { by_vmid: { '102': shutdown, '112': shutdown } } }
+config: { drain: always, limits: { failed_nodes: 1 }, attempts: { guest: 1 }, guests: { policy: { 102: shutdown, 112: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 0, packages-pending: 11 } }

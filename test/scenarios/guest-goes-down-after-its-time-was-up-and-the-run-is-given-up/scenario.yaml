@@ -2,7 +2,7 @@ intent: A guest that goes down only after its time was up must be started again 
 world: three-nodes
 due: [pve2]
 guests: { 102: { storage: local, shutdown-time: 14m, on-boot: false } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - when: +10m after run paused
     person: abandons

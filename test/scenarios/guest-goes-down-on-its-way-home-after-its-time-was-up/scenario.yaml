@@ -2,7 +2,7 @@ intent: A VM that goes down on its way home only after its time was up must run 
 world: three-nodes
 due: [pve2]
 guests: { 102: { shutdown-time: 7m, on-boot: false } }
-config: { guests: { by_vmid: { '102': restart } } }
+config: { guests: { policy: { 102: restart } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

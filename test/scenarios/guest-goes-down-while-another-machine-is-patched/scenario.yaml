@@ -10,7 +10,7 @@ machines:
     services: [nginx.service]
     shutdown-time: 9m
 config:
-  guests: { by_vmid: { '102': restart } }
+  guests: { policy: { 102: restart } }
   machines: { media: { kind: linux, host: 192.0.2.6 } }
 do:
   - when: +20m after run paused

@@ -2,7 +2,7 @@ intent: A guest that ignores its shutdown must be left running and never be kill
 world: three-nodes
 due: [pve2]
 guests: { 102: { storage: local, shutdown-time: never } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 expect:
   run: paused
   pause: drain.refused

@@ -1,7 +1,7 @@
 intent: A VM that ignores its shutdown on its way home must run on, and be named as one that may go down yet
 world: three-nodes
 due: [pve2]
-config: { guests: { by_vmid: { '102': restart } } }
+config: { guests: { policy: { 102: restart } } }
 do:
   - when: pve2 comes up
     guest: 102

@@ -2,7 +2,7 @@ intent: A guest that ignored its shutdown and was stopped by hand, as the pause 
 world: three-nodes
 due: [pve2]
 guests: { 102: { shutdown-time: never } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - when: +40m after run paused
     person: kills-guest

@@ -2,7 +2,7 @@ intent: A guest that is stopped for its node must run until the others have left
 world: three-nodes
 due: [pve2]
 guests: { 102: { memory: 16GiB, tags: [gpu], config: { hostpci0: '0000:01:00.0' } }, 131: { on: pve2, memory: 12GiB }, 132: { on: pve2, memory: 2GiB } }
-config: { guests: { by_tag: { gpu: shutdown } } }
+config: { guests: { policy: { tag:gpu: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -4,7 +4,7 @@ due: [pve2, pve3]
 approved: shown
 config: { after_first_node: wait }
 do:
-  - { when: +1m after run paused, person: edits-config, config: { guests: { by_vmid: { 102: shutdown } } } }
+  - { when: +1m after run paused, person: edits-config, config: { guests: { policy: { 102: shutdown } } } }
   - { when: +2m after run paused, person: resumes }
 expect:
   run: paused

@@ -2,7 +2,7 @@ intent: A run that is bound to its plan must not shut down a guest that was star
 world: three-nodes
 due: [pve2]
 approved: shown
-config: { drain: always, guests: { default: shutdown, by_vmid: { 101: migrate, 102: migrate, 103: migrate } } }
+config: { drain: always, guests: { policy: { 101: migrate, 102: migrate, 103: migrate, all: shutdown } } }
 do:
   - { when: guest 102 half migrated, guest: 130, appears-on: pve2, memory: 1GiB }
 expect:

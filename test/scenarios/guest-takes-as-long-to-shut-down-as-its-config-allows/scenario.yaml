@@ -4,7 +4,7 @@ due: [pve2]
 guests:
   102: { storage: local, shutdown-time: 7m, config: { startup: 'order=1,up=30,down=900' } }
   121: { kind: lxc, on: pve2, shutdown-time: 5m, config: { startup: 'down=600' } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -1,7 +1,7 @@
 intent: A guest that appeared while its node was patched, and does not start after the reboot for want of its storage, must be named at the end with how to start it
 world: lone-node
 due: [pve1]
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 do:
   - when: package libc6 changes on pve1
     guest: 130

@@ -2,7 +2,7 @@ intent: A guest that may go down with its node must run again afterwards, also w
 world: three-nodes
 due: [pve2]
 guests: { 104: { kind: qemu, name: test, on: pve2, memory: 2GiB, status: stopped, on-boot: false } }
-config: { guests: { by_vmid: { '104': leave } } }
+config: { guests: { policy: { 104: leave } } }
 do:
   - when: pve/pve2/upgrade started
     person: starts-guest

@@ -3,7 +3,7 @@ world: three-nodes
 due: [pve2]
 storages: { nas: { type: nfs, served-by: 102 } }
 guests: { 102: { name: nas, on-boot: false, config: { hostpci0: '0000:01:00.0' }, tags: [nas] } }
-config: { guests: { by_tag: { nas: shutdown } } }
+config: { guests: { policy: { tag:nas: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

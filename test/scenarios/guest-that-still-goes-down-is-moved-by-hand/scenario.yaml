@@ -2,7 +2,7 @@ intent: A VM that was asked to shut down and is moved by a person while it still
 world: three-nodes
 due: [pve2]
 guests: { 102: { shutdown-time: 22m, on-boot: false } }
-config: { guests: { by_vmid: { 102: shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - { when: +1m after run paused, guest: 102, is-moved-to: pve3 }
   - { when: +2m after run paused, person: resumes }

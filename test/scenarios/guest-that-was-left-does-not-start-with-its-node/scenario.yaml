@@ -5,7 +5,7 @@ storages: { nas: { type: nfs, served-by: 105 } }
 guests:
   102: { storage: nas }
   105: { on: pve2, name: nas, config: { hostpci0: '0000:01:00.0' } }
-config: { guests: { by_vmid: { '102': leave, '105': leave } } }
+config: { guests: { policy: { 102: leave, 105: leave } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

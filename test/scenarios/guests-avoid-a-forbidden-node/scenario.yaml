@@ -1,7 +1,7 @@
-intent: No guest must be migrated to a node in never_migrate_to, although that node has the most free memory
+intent: No guest must be migrated to a node that receives no guests, although that node has the most free memory
 world: three-nodes
 due: [pve2]
-config: { never_migrate_to: [pve3] }
+config: { nodes: { pve3: { receive_guests: false } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -6,7 +6,7 @@ guests:
   111: { name: files, on: pve2, on-boot: false, memory: 4GiB, config: { startup: 'order=2,up=10' } }
   112: { name: wiki, on: pve2, on-boot: false, memory: 2GiB }
   120: { kind: lxc, name: dns, on: pve2, on-boot: false, memory: 1GiB, config: { startup: order=1 } }
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

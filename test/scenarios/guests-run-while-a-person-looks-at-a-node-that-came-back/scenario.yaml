@@ -2,7 +2,7 @@ intent: Guests that were shut down for a reboot must run again when their node i
 world: three-nodes
 due: [pve2]
 guests: { 102: { on-boot: false, config: { hostpci0: '0000:01:00.0' }, tags: [gpu] } }
-config: { guests: { by_tag: { gpu: shutdown } } }
+config: { guests: { policy: { tag:gpu: shutdown } } }
 do:
   - { when: pve2 is asked to reboot, node: pve2, returns-with-kernel-error: 'nvme nvme0: I/O 12 QID 3 timeout' }
 expect:

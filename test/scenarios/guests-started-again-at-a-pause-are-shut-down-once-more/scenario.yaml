@@ -5,7 +5,7 @@ guests:
   104: { on: pve2, memory: 2GiB, ha: { state: started } }
   105: { on: pve2, memory: 3GiB }
   106: { on: pve2, memory: 3GiB, shutdown-time: 7m }
-config: { guests: { by_vmid: { '104': shutdown, '105': shutdown, '106': shutdown } } }
+config: { guests: { policy: { 104: shutdown, 105: shutdown, 106: shutdown } } }
 do:
   - when: +10m after run paused
     person: resumes

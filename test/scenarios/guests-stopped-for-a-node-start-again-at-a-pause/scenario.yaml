@@ -5,7 +5,7 @@ guests:
   104: { on: pve2, memory: 2GiB, ha: { state: started } }
   105: { on: pve2, memory: 3GiB }
   106: { on: pve2, memory: 3GiB, shutdown-time: never }
-config: { guests: { by_vmid: { '104': shutdown, '105': shutdown, '106': shutdown } } }
+config: { guests: { policy: { 104: shutdown, 105: shutdown, 106: shutdown } } }
 expect:
   run: paused
   pause: drain.refused

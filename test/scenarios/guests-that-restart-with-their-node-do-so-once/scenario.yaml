@@ -24,6 +24,8 @@ guests:
     on: pve2
     inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u1 }] }
 config:
-  guests: { by_vmid: { 121: shutdown }, patch: { 120: { name: web, snapshot: false }, 121: { name: db, snapshot: keep }, 122: { name: ha, snapshot: false }, 123: { name: plain, snapshot: false } } }
+  guests:
+    policy: { 121: shutdown }
+    patch: { 120: { name: web, snapshot: false }, 121: { name: db, snapshot: keep }, 122: { name: ha, snapshot: false }, 123: { name: plain, snapshot: false } }
 expect:
   run: finished

@@ -5,7 +5,7 @@ guests:
   121: { kind: lxc, name: wiki, on: pve2, inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u1 }] } }
   122: { name: closed, on: pve2 }
 config:
-  excluded_nodes: [pve1, pve2, pve3]
+  nodes: { pve1: { patch: false }, pve2: { patch: false }, pve3: { patch: false } }
   metrics: { all_guests: true }
 expect:
   run: finished

@@ -2,7 +2,7 @@ intent: Where the HA manager has given up a guest on a node that came back, the 
 world: three-nodes
 due: [pve2]
 guests: { 102: { ha: { state: started } } }
-config: { guests: { by_vmid: { 102: shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - { when: pve2 is asked to reboot, node: pve2, returns-without-storage: shared }
   - { when: pve2 is asked to reboot, guest: 102, does: refuses-migration }

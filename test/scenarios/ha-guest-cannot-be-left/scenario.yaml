@@ -2,7 +2,7 @@ intent: A policy that lets an HA guest go down with its node must keep the run f
 world: three-nodes
 due: [pve2]
 guests: { 102: { ha: { state: started } } }
-config: { guests: { by_vmid: { '102': leave } } }
+config: { guests: { policy: { 102: leave } } }
 expect:
   run: blocked
   nodes: { pve2: { reboots: 0, packages-pending: 11 } }

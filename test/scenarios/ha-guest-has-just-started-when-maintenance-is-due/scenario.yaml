@@ -6,7 +6,7 @@ nodes:
 guests:
   110: { kind: lxc, name: dns1, on: pve2, ha: {}, inside: { services: [unbound.service] } }
   111: { kind: lxc, name: dns2, on: pve2, start-time: 43s, on-boot: false, ha: {}, inside: { services: [unbound.service] } }
-config: { guests: { by_vmid: { 111: shutdown } } }
+config: { guests: { policy: { 111: shutdown } } }
 do:
   - { when: +50ms after pve/pve2/fetch started, node: pve2, does: power-cycles }
 expect:

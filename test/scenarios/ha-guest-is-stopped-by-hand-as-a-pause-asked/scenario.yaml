@@ -2,7 +2,7 @@ intent: An HA guest that ignored its shutdown and was stopped by hand, as the pa
 world: three-nodes
 due: [pve2]
 guests: { 102: { ha: { state: started }, shutdown-time: never }, 114: { name: mail, on: pve2, ha: { state: started } } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - when: +40m after run paused
     person: kills-guest

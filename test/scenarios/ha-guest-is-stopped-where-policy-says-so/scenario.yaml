@@ -2,7 +2,7 @@ intent: An HA guest that may be stopped must be shut down like all others, and w
 world: three-nodes
 due: [pve2]
 guests: { 102: { ha: { state: started } } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0, maintenance: false } }

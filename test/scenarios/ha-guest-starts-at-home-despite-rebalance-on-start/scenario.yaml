@@ -4,7 +4,7 @@ due: [pve2]
 crs: ha-rebalance-on-start=1
 guests:
   102: { ha: { state: started }, on-boot: false }
-config: { guests: { by_vmid: { 102: shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, maintenance: false } }

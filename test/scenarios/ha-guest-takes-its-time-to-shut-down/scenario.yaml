@@ -2,7 +2,7 @@ intent: An HA guest that may be stopped must get the time that its config gives 
 world: three-nodes
 due: [pve2]
 guests: { 102: { ha: { state: started }, shutdown-time: 100s, config: { startup: down=600 } } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0, maintenance: false } }

@@ -14,11 +14,11 @@ guests:
   204: { name: live, on: pve1, tags: [k8s] }
   205: { kind: lxc, name: managed, on: pve1, tags: [k8s], ha: {} }
 config:
-  guests: { by_vmid: { 202: shutdown, 203: leave } }
+  guests: { policy: { 202: shutdown, 203: leave } }
   hooks:
     ping: { for: run, before: /usr/local/sbin/note, after: /usr/local/sbin/note }
     balancer: { for: nodes, before: /usr/local/sbin/note, after: /usr/local/sbin/note }
-    drain: { for: guests, tags: [k8s], before: /usr/local/sbin/note, after: /usr/local/sbin/note }
+    drain: { for: guests, only: [tag:k8s], before: /usr/local/sbin/note, after: /usr/local/sbin/note }
 expect:
   run: finished
   nodes: { pve1: { reboots: 1, packages-pending: 0 } }

@@ -6,7 +6,7 @@ nodes:
 guests:
   110: { kind: lxc, name: dns1, on: pve2, inside: { services: [unbound.service] } }
   111: { kind: lxc, name: dns2, on: pve2, start-time: 45s, on-boot: false, inside: { services: [unbound.service] } }
-config: { limits: { moves_at_once: 4 }, guests: { by_vmid: { 111: shutdown } } }
+config: { limits: { moves_at_once: 4 }, guests: { policy: { 111: shutdown } } }
 do:
   - { when: pve/pve2/stop-guests done, kill: agent, restart-after: 0s }
 expect:

@@ -1,7 +1,7 @@
 intent: A run killed while a VM is down on its way must start it on its new node
 world: three-nodes
 due: [pve2]
-config: { guests: { by_vmid: { '102': restart } } }
+config: { guests: { policy: { 102: restart } } }
 do:
   - { when: guest 102 stops, kill: agent, restart-after: 5m }
 expect:

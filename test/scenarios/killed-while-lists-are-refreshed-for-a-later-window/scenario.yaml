@@ -1,7 +1,7 @@
 intent: A run that is killed while lists are refreshed in a later maintenance window must install what they have by then
 world: three-nodes
 due: [pve2, pve3]
-config: { windows: ['sun 04:00-04:04', 'sun 05:00-09:00'], time_zone: UTC, guests: { default: shutdown } }
+config: { windows: [sun 04:00-04:04, sun 05:00-09:00], time_zone: UTC, guests: { policy: { all: shutdown } } }
 do:
   - { when: +1h after run paused, person: resumes }
   - { when: pve/pve2/refresh started, only: 2nd, kill: agent, restart-after: 1m }

@@ -1,7 +1,7 @@
 intent: When newer packages become visible on a node while its guests leave, and the configuration accepts them, the run must install them and say so
 world: three-nodes
 due: [pve2]
-config: { moved_packages: go-on }
+config: { on_repository_change: continue }
 do:
   - when: pve/pve2/drain started
     apt: repository-moves

@@ -2,7 +2,7 @@ intent: A VM on a local disk must move with that disk where its policy says so, 
 world: three-nodes
 due: [pve2]
 guests: { 102: { storage: local, disk: 20GiB } }
-config: { guests: { by_vmid: { '102': migrate-with-disks } } }
+config: { guests: { policy: { 102: migrate-with-disks } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

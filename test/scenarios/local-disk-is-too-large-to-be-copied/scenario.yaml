@@ -2,7 +2,7 @@ intent: Local disks beyond the limit must not be copied, and the guest must keep
 world: three-nodes
 due: [pve2]
 guests: { 102: { storage: local, disk: 300GiB } }
-config: { guests: { by_vmid: { '102': migrate-with-disks } } }
+config: { guests: { policy: { 102: migrate-with-disks } } }
 expect:
   run: blocked
   nodes: { pve2: { reboots: 0, packages-pending: 11 } }

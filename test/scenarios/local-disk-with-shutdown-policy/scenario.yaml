@@ -2,7 +2,7 @@ intent: A guest on a local disk that may be stopped must be stopped for the rebo
 world: three-nodes
 due: [pve2]
 guests: { 102: { storage: local } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

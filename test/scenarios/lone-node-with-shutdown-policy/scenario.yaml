@@ -1,6 +1,6 @@
 intent: A lone node whose guests may be stopped must reboot, and its guests run again afterwards
 world: lone-node
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 expect:
   run: finished
   nodes: { pve1: { reboots: 1, packages-pending: 0 } }

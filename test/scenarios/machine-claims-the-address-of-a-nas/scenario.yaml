@@ -16,7 +16,7 @@ machines:
     pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }]
     services: [smbd.service]
 config:
-  guests: { by_vmid: { 104: shutdown } }
+  guests: { policy: { 104: shutdown } }
   machines: { nas: { kind: omv, host: 192.0.2.5 }, attic: { kind: omv, host: 192.0.2.6 } }
 expect:
   run: finished

@@ -3,7 +3,7 @@ world: three-nodes
 due: [pve2]
 guests: { 102: { config: { hostpci0: 'mapping=gpu' } } }
 mappings: { gpu: { kind: pci, nodes: [pve1, pve2] } }
-config: { guests: { by_vmid: { '102': restart } } }
+config: { guests: { policy: { 102: restart } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

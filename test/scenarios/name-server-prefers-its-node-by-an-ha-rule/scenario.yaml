@@ -7,7 +7,7 @@ guests:
   110: { kind: lxc, name: dns1, on: pve2, ha: {}, inside: { services: [unbound.service] } }
   111: { kind: lxc, name: dns2, on: pve2, start-time: 45s, on-boot: false, inside: { services: [unbound.service] } }
 ha: { rules: [{ services: ['ct:110'], nodes: [pve2] }] }
-config: { limits: { moves_at_once: 4 }, guests: { by_vmid: { 111: shutdown } } }
+config: { limits: { moves_at_once: 4 }, guests: { policy: { 111: shutdown } } }
 expect:
   run: finished
   guests: { each: { running: true, at-home: true } }

@@ -8,7 +8,7 @@ guests:
     storage: local
     config: { agent: '1' }
     inside: { product: omv, pending: [], services: [smbd.service], work: [{ writer: alice, of: /srv/data/report.odt, for: 10m }] }
-config: { guests: { by_vmid: { 110: shutdown } }, machines: { nas: { kind: omv, vmid: 110, name: nas } } }
+config: { guests: { policy: { 110: shutdown } }, machines: { nas: { kind: omv, vmid: 110, name: nas } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1 } }

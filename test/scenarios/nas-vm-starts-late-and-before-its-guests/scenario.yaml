@@ -13,7 +13,7 @@ guests:
       pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }]
       services: [smbd.service]
 config:
-  guests: { by_vmid: { 104: shutdown } }
+  guests: { policy: { 104: shutdown } }
   machines: { nas: { kind: omv, vmid: 110, name: nas, snapshot: false } }
 do:
   - when: machines/vm 110 (nas)/restart started

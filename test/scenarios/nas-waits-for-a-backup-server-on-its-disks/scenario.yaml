@@ -16,7 +16,7 @@ guests:
       stores: { tank: '' }
       work: [{ task: backup, of: 'tank:host/laptop', after: 30s, for: 6m }]
 config:
-  guests: { by_vmid: { 110: shutdown } }
+  guests: { policy: { 110: shutdown } }
   machines: { nas: { kind: omv, host: 192.0.2.5 }, backup: { kind: pbs, vmid: 110, name: pbs } }
 expect:
   run: finished

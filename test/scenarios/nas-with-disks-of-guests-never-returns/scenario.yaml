@@ -13,7 +13,7 @@ machines:
     services: [smbd.service]
     hangs-once-upgraded: true
 config:
-  guests: { by_vmid: { 104: shutdown, 105: shutdown } }
+  guests: { policy: { 104: shutdown, 105: shutdown } }
   machines: { nas: { kind: omv, host: 192.0.2.5 } }
 expect:
   run: finished

@@ -6,7 +6,7 @@ guests:
   103: { storage: local, config: { agent: '1' }, inside: { answers-after: 5m } }
   104: { name: bare, on: pve2, storage: local, config: { agent: '1' } }
   105: { name: bare2, on: pve3, storage: local, config: { agent: '1' } }
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 expect:
   run: finished
   guests: { each: { running: true, at-home: true } }

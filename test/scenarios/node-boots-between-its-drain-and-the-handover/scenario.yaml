@@ -4,7 +4,7 @@ drain: pve2
 guests:
   110: { name: router, on: pve2, storage: local, on-boot: true, config: { startup: 'order=1,up=90' } }
   111: { name: late, on: pve2, storage: local, on-boot: true, config: { startup: 'order=2' } }
-config: { guests: { by_vmid: { 110: leave, 111: shutdown } } }
+config: { guests: { policy: { 110: leave, 111: shutdown } } }
 do:
   - { when: pve/pve2/drain done, node: pve2, does: power-cycles }
 expect:

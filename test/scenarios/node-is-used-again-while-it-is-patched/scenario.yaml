@@ -5,7 +5,7 @@ due: [pve2]
 guests:
   104: { on: pve2, memory: 2GiB, ha: { state: started } }
   105: { on: pve2, memory: 3GiB }
-config: { guests: { by_vmid: { '105': shutdown } } }
+config: { guests: { policy: { 105: shutdown } } }
 do:
   - when: package corosync changes on pve2
     guest: 130

@@ -2,7 +2,7 @@ intent: Guests that were shut down for a reboot must run again when the node doe
 world: three-nodes
 due: [pve2]
 guests: { 102: { config: { hostpci0: '0000:01:00.0' }, tags: [gpu] } }
-config: { guests: { by_tag: { gpu: shutdown } } }
+config: { guests: { policy: { tag:gpu: shutdown } } }
 do:
   - { when: pve/pve2/upgrade done, node: pve2, does: blocks-its-reboot }
 expect:

@@ -1,6 +1,6 @@
 intent: Guests that start with their node and did not must be started by the run, which had stopped them for the reboot
 world: lone-node
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 do:
   - when: pve1 is asked to reboot
     node: pve1

@@ -1,6 +1,6 @@
 intent: A node that starts its guests with long delays between them must be waited for, and the guest that the run shut down be started
 world: lone-node
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 guests:
   201: { on: pve1, memory: 1GiB, config: { startup: up=400 } }
   202: { on: pve1, memory: 1GiB, config: { startup: up=400 } }

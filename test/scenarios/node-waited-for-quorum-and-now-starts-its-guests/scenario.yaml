@@ -6,7 +6,7 @@ guests:
   103: { on-boot: true }
 config:
   drain: always
-  guests: { by_vmid: { '103': shutdown } }
+  guests: { policy: { 103: shutdown } }
 do:
   - when: pve/pve3/drain done
     node: pve2

@@ -17,7 +17,9 @@ guests:
     config: { agent: '1' }
     inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u1 }], services: [nginx.service] }
 config:
-  guests: { by_vmid: { 121: shutdown }, patch: { 120: { name: web, snapshot: false }, 121: { name: sql, snapshot: true }, 122: { name: wiki, snapshot: false } } }
+  guests:
+    policy: { 121: shutdown }
+    patch: { 120: { name: web, snapshot: false }, 121: { name: sql, snapshot: true }, 122: { name: wiki, snapshot: false } }
 expect:
   run: finished
   nodes: { each: { reboots: 1, packages-pending: 0 } }

@@ -1,7 +1,7 @@
-intent: After a failed migration, a run must pause rather than try a node in never_migrate_to
+intent: After a failed migration, a run must pause rather than try a node that receives no guests
 world: three-nodes
 due: [pve2]
-config: { never_migrate_to: [pve3] }
+config: { nodes: { pve3: { receive_guests: false } } }
 do:
   - { when: start, guest: 102, does: refuses-migration }
 expect:

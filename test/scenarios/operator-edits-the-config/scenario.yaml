@@ -6,7 +6,7 @@ do:
     person: pauses
   - when: run paused
     person: edits-config
-    config: { excluded_nodes: [pve2] }
+    config: { nodes: { pve2: { patch: false } } }
   - when: +30m after run paused
     person: resumes
 expect:

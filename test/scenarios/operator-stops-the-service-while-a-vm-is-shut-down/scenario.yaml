@@ -1,7 +1,7 @@
 intent: Whoever stops the service while a VM is shut down must be told that it is down until the run goes on
 world: three-nodes
 due: [pve2]
-config: { guests: { default: restart } }
+config: { guests: { policy: { all: restart } } }
 do:
   - when: +3s after pve/pve2/drain started
     person: terminates

@@ -2,7 +2,7 @@ intent: An own node that comes back with a clock of yesterday, because only the 
 world: three-nodes
 due: [pve1]
 guests: { 101: { name: router, on-boot: false, config: { hostpci0: '0000:01:00.0' }, tags: [router] } }
-config: { guests: { by_tag: { router: shutdown } } }
+config: { guests: { policy: { tag:router: shutdown } } }
 do:
   - when: pve1 is asked to reboot
     node: pve1

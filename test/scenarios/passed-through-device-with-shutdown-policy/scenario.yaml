@@ -2,7 +2,7 @@ intent: A guest with a device of its host must be stopped for the reboot and run
 world: three-nodes
 due: [pve2]
 guests: { 102: { config: { hostpci0: '0000:01:00.0' }, tags: [gpu] } }
-config: { guests: { by_tag: { gpu: shutdown } } }
+config: { guests: { policy: { tag:gpu: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -5,7 +5,7 @@ storages: { tank: { type: nfs, served-by: 110 } }
 guests:
   110: { name: truenas, on: pve2, storage: local, shutdown-time: 5m }
   101: { storage: tank }
-config: { guests: { by_vmid: { 110: shutdown, 101: shutdown } } }
+config: { guests: { policy: { 101: shutdown, 110: shutdown } } }
 do:
   - { when: +1m after pve/pve2/stop-guests started, person: pauses }
 expect:

@@ -13,7 +13,7 @@ guests:
     config: { agent: '1' }
     inside: { pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }] }
 config:
-  guests: { by_vmid: { 121: shutdown }, patch: { 120: { name: web, snapshot: false }, 121: { name: sql, snapshot: keep } } }
+  guests: { policy: { 121: shutdown }, patch: { 120: { name: web, snapshot: false }, 121: { name: sql, snapshot: keep } } }
 do:
   - { when: guests/vm 121 (sql)/upgrade done, person: pauses }
   - { when: +10m after run paused, person: resumes }

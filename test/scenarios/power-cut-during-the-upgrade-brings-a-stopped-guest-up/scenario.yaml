@@ -5,7 +5,7 @@ guests:
   102: { on-boot: true }
 config:
   drain: always
-  guests: { by_vmid: { '102': shutdown } }
+  guests: { policy: { 102: shutdown } }
 do:
   - when: apt upgrade begins on pve2
     node: pve2

@@ -2,7 +2,7 @@ intent: A run must not start while ProxPatch is running on any node, even an exc
 world: three-nodes
 due: [pve2]
 nodes: { pve3: { proxpatch: active } }
-config: { excluded_nodes: [pve3] }
+config: { nodes: { pve3: { patch: false } } }
 expect:
   run: blocked
   nodes: { pve2: { reboots: 0 } }

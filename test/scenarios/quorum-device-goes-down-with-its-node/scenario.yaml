@@ -3,7 +3,7 @@ world: two-nodes
 quorum: { qdevice: { on: 103 } }
 guests:
   103: { kind: qemu, name: qnetd, on: pve2, memory: 1GiB, storage: local }
-config: { guests: { by_vmid: { 103: shutdown } } }
+config: { guests: { policy: { 103: shutdown } } }
 expect:
   run: blocked
   nodes: { pve2: { reboots: 0 } }

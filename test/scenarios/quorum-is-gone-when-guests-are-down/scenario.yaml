@@ -2,7 +2,7 @@ intent: Guests that were shut down for a reboot must run again when another node
 world: three-nodes
 due: [pve2]
 guests: { 102: { config: { hostpci0: '0000:01:00.0' }, tags: [gpu] } }
-config: { guests: { by_tag: { gpu: shutdown } } }
+config: { guests: { policy: { tag:gpu: shutdown } } }
 do:
   - { when: guest 102 stops, node: pve3, does: down }
   - { when: +10m after run paused, node: pve3, does: switched-on }

@@ -1,7 +1,7 @@
 intent: A VM that was shut down to be started elsewhere must run again once there is quorum, though nobody could start it for a minute
 world: three-nodes
 due: [pve1]
-config: { guests: { by_vmid: { '101': restart } } }
+config: { guests: { policy: { 101: restart } } }
 do:
   - when: guest 101 stops
     node: pve1

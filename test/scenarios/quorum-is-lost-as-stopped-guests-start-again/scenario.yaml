@@ -4,7 +4,7 @@ due: [pve1]
 guests:
   101: { on-boot: false, config: { startup: order=2 } }
   111: { name: dns, on: pve1, on-boot: false, memory: 1GiB, start-time: 10s, config: { startup: order=1 } }
-config: { guests: { by_vmid: { '101': shutdown, '111': shutdown } } }
+config: { guests: { policy: { 101: shutdown, 111: shutdown } } }
 do:
   - when: pve/pve1/return started
     node: pve1

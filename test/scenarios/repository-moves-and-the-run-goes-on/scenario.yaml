@@ -1,6 +1,6 @@
-intent: Where moved_packages says go-on, a node whose packages moved must get what there is now, and the log must say so
+intent: Where on_repository_change says continue, a node whose packages moved must get what there is now, and the log must say so
 world: three-nodes
-config: { moved_packages: go-on }
+config: { on_repository_change: continue }
 due: [pve2, pve3]
 do:
   - when: pve3 goes down

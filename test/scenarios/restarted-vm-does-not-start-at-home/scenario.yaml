@@ -1,7 +1,7 @@
 intent: A VM that is shut down to go home and does not start there must run again where it was meanwhile, and be named
 world: three-nodes
 due: [pve2]
-config: { guests: { by_vmid: { 102: restart } } }
+config: { guests: { policy: { 102: restart } } }
 do:
   - when: pve/pve2/return started
     guest: 102

@@ -1,7 +1,7 @@
 intent: A VM that was shut down to start elsewhere and does not start there must go back to the node it came from and run there
 world: three-nodes
 due: [pve2]
-config: { guests: { by_vmid: { 102: restart } } }
+config: { guests: { policy: { 102: restart } } }
 do:
   - when: start
     guest: 102

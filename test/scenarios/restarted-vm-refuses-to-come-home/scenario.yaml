@@ -1,7 +1,7 @@
 intent: A VM that was shut down to come home and cannot be moved must run where it is, and the report must say so
 world: three-nodes
 due: [pve2]
-config: { guests: { by_vmid: { '102': restart } } }
+config: { guests: { policy: { 102: restart } } }
 do:
   - { when: pve2 rejoins, guest: 102, does: refuses-migration }
 expect:

@@ -2,7 +2,7 @@ intent: Resuming must accept a VM that does not answer after its restart, and th
 world: three-nodes
 due: [pve2, pve3]
 guests: { 103: { storage: local, config: { agent: '1' }, inside: { answers-after: 3h } } }
-config: { guests: { by_vmid: { 103: shutdown } } }
+config: { guests: { policy: { 103: shutdown } } }
 do:
   - { when: +5m after run paused, person: resumes }
 expect:

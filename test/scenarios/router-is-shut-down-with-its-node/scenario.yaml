@@ -2,7 +2,7 @@ intent: A node whose clock cannot be synchronised while a guest is stopped that 
 world: three-nodes
 due: [pve2]
 guests: { 102: { name: router, on-boot: false, config: { hostpci0: '0000:01:00.0' }, tags: [router] } }
-config: { guests: { by_tag: { router: shutdown } } }
+config: { guests: { policy: { tag:router: shutdown } } }
 do:
   - when: pve2 is asked to reboot
     node: pve2

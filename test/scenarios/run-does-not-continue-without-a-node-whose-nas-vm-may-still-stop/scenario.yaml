@@ -8,7 +8,7 @@ guests:
 config:
   drain: always
   limits: { failed_nodes: 1 }
-  guests: { by_vmid: { 110: shutdown, 101: shutdown } }
+  guests: { policy: { 101: shutdown, 110: shutdown } }
 do:
   - { when: start, guest: 110, does: ignores-shutdown }
 expect:

@@ -6,6 +6,6 @@ nodes:
 machines: { 192.0.2.5: { name: nas, product: omv } }
 guests:
   140: { kind: lxc, name: cinema, on: pve2, memory: 1GiB, storage: local, config: { mp0: '/mnt/films,mp=/data' } }
-config: { guests: { by_vmid: { 140: leave } } }
+config: { guests: { policy: { 140: leave } } }
 do: [{ when: pve2 goes down, call: lies, host: pve2, command: 'stat -f', says: '', exit: 1, times: 9999 }]
 expect: { run: paused, pause: guest.unresponsive }

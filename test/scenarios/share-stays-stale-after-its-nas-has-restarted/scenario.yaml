@@ -8,7 +8,7 @@ nodes:
 guests:
   130: { name: files, on: pve2, memory: 1GiB, storage: local }
   140: { kind: lxc, name: cinema, on: pve3, memory: 1GiB, storage: local, config: { mp0: '/mnt/films,mp=/data' } }
-config: { guests: { by_vmid: { 130: shutdown, 140: shutdown } } }
+config: { guests: { policy: { 130: shutdown, 140: shutdown } } }
 do:
   # The export has a new file handle after the restart, so stat fails with "Stale file handle".
   - { when: guest 130 stops, call: lies, host: pve3, command: 'stat -f', says: '', exit: 1, times: 9999 }

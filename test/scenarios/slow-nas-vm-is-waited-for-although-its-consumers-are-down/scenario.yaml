@@ -5,7 +5,7 @@ storages: { tank: { type: nfs, served-by: 110 } }
 guests:
   110: { name: truenas, on: pve2, storage: local, shutdown-time: 5m }
   102: { storage: tank }
-config: { guests: { by_vmid: { 110: shutdown, 102: shutdown } } }
+config: { guests: { policy: { 102: shutdown, 110: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1 } }

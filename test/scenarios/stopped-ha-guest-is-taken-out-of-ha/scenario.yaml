@@ -2,7 +2,7 @@ intent: An HA guest that was stopped for its node, and that somebody takes out o
 world: three-nodes
 due: [pve2]
 guests: { 102: { ha: { state: started }, on-boot: false }, 104: { on: pve1, memory: 2GiB, ha: { state: started } } }
-config: { guests: { by_vmid: { '102': shutdown } } }
+config: { guests: { policy: { 102: shutdown } } }
 do:
   - when: pve2 goes down
     guest: 102

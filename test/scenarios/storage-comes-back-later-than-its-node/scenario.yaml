@@ -4,7 +4,7 @@ due: [pve1]
 guests:
   100: { on: pve1, name: nas, storage: local }
   110: { on: pve1, name: files, storage: shared }
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 do:
   - when: pve1 is asked to reboot
     node: pve1

@@ -9,7 +9,7 @@ machines:
     name: nas
     pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }]
 config:
-  guests: { by_vmid: { 104: shutdown } }
+  guests: { policy: { 104: shutdown } }
   machines: { nas: { kind: linux, host: 192.0.2.5 } }
 expect:
   run: finished

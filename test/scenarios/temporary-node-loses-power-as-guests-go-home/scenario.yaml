@@ -1,7 +1,7 @@
 intent: Guests whose node of the meantime loses power before they go home must run again and go home, whether or not that node starts them
 world: three-nodes
 due: [pve2]
-config: { limits: { moves_to_one: 1 } }
+config: { limits: { moves_per_target: 1 } }
 nodes: { pve1: { memory: 12GiB } }
 guests:
   111: { on: pve2, memory: 2GiB }

@@ -8,7 +8,7 @@ guests:
   101: { storage: tank }
   102: { storage: tank }
   103: { storage: tank, lock: backup }
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 0, packages-pending: 0 }, pve3: { reboots: 0, packages-pending: 0 } }

@@ -3,7 +3,7 @@ world: two-nodes
 quorum: { two-node: true }
 due: [pve2]
 own-node: pve2
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 do:
   - when: pve2 goes down
     node: pve1

@@ -1,7 +1,7 @@
 intent: A VM that may be restarted must run on another node while its own reboots, and at home afterwards
 world: three-nodes
 due: [pve2]
-config: { guests: { by_vmid: { '102': restart } } }
+config: { guests: { policy: { 102: restart } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -1,7 +1,7 @@
 intent: A VM that was shut down and cannot be moved must be started again where it was
 world: three-nodes
 due: [pve2]
-config: { guests: { by_vmid: { '102': restart } } }
+config: { guests: { policy: { 102: restart } } }
 do:
   - { when: start, guest: 102, does: refuses-migration }
 expect:

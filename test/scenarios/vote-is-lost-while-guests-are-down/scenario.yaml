@@ -3,7 +3,7 @@ world: two-nodes
 due: [pve2]
 quorum: { qdevice: {} }
 guests: { 102: { config: { hostpci0: '0000:01:00.0' }, tags: [gpu] } }
-config: { guests: { by_tag: { gpu: shutdown } } }
+config: { guests: { policy: { tag:gpu: shutdown } } }
 do:
   - { when: guest 102 stops, qdevice: gone }
 expect:

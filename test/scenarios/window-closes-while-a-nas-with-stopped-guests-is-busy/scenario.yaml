@@ -13,7 +13,7 @@ machines:
     services: [smbd.service]
     work: [{ writer: alice, of: /srv/data/x, after: 80s, for: 100m }]
 config:
-  guests: { by_vmid: { 104: shutdown, 105: shutdown } }
+  guests: { policy: { 104: shutdown, 105: shutdown } }
   machines: { nas: { kind: omv, host: 192.0.2.5 } }
   windows: [sun 04:00-04:45, sun 14:00-16:30]
   time_zone: UTC

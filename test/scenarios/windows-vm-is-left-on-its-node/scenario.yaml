@@ -6,7 +6,7 @@ guests:
     name: win11
     storage: local
     config: { machine: pc-q35-9.2, tpmstate0: 'local:102/vm-102-disk-1.qcow2,size=4M,version=v2.0' }
-config: { guests: { by_vmid: { '102': leave } } }
+config: { guests: { policy: { 102: leave } } }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0 } }

@@ -9,7 +9,7 @@ const planGrows = `intent: A confirmed run must do more than its plan only if th
 world: three-nodes
 due: [pve2]
 approved: shown
-config: { guests: { default: shutdown } }
+config: { guests: { policy: { all: shutdown } } }
 expect: { run: finished }
 do:
   - { when: pve/pve2/fetch started, guest: 130, appears-on: pve2 }

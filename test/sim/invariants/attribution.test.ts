@@ -254,14 +254,14 @@ test('invariant 12 expects a report of the outages on the nodes that this run ha
 test('invariant 11 lets a guest that appeared during the run migrate only to the forbidden node on which it appeared', () => {
   const judgeMoveTo = (to: string) => {
     const entries = [fault({ kind: 'brings-guest', vmid: 150, node: 'pve2' }), migrates(150, 'pve1', to)];
-    const history = buildHistory({}, entries, { never_migrate_to: ['pve2', 'pve3'] });
+    const history = buildHistory({}, entries, { nodes: { pve2: { receive_guests: false }, pve3: { receive_guests: false } } });
     return judge(11, history);
   };
   assert.equal(judgeMoveTo('pve2'), undefined);
   assert.equal(judgeMoveTo('pve3'), 'ct 150 was moved to pve3 although that node has receive_guests: false');
 });
 
-const withPolicy = (policy: string): RawConfig => ({ guests: { default: policy } });
+const withPolicy = (policy: string): RawConfig => ({ guests: { policy: { all: policy } } });
 
 for (const [number, lenient, strict, entries] of [
   [2, 'shutdown', 'migrate', [stops(102, 'pve2', 'shutdown')]],

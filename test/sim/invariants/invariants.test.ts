@@ -10,7 +10,6 @@ import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import { createTestWorld } from '../test-world.ts';
 import type { TestWorld } from '../test-world.ts';
-import { toStoredEvent } from '../../../src/model/stored-names.ts';
 import { checkDeadlinesMet } from '../../../sim/invariants/deadlines.ts';
 import { checkGuestDowntime } from '../../../sim/invariants/downtime.ts';
 import { checkTemporaryChangesReverted } from '../../../sim/invariants/journal.ts';
@@ -193,7 +192,7 @@ function history(one: Omit<Planted, 'bug' | 'invariant'>): RunHistory {
       by: 'pve1',
       text: journal
         .filter((_event, index) => index !== unwritten)
-        .map((event) => JSON.stringify(toStoredEvent(event)))
+        .map((event) => JSON.stringify(event))
         .join('\n'),
     },
   };

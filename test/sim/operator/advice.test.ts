@@ -45,7 +45,7 @@ test('finds each way in which advice names a setting', () => {
 });
 
 test('edits a setting that the file has under its old name', () => {
-  const edited = applySettingEdit({ guests: { by_vmid: { 101: 'block', 102: 'leave' } } }, ['guests', 'policy', '101'], 'shutdown');
+  const edited = applySettingEdit({ guests: { policy: { 101: 'block', 102: 'leave' } } }, ['guests', 'policy', '101'], 'shutdown');
   assert.deepEqual(edited, { guests: { policy: { 101: 'shutdown', 102: 'leave' } } });
 });
 

@@ -134,7 +134,7 @@ const cases: readonly (readonly [what: string, world: WorldSpec, keys?: unknown]
         110: { on: 'pve3', ha: { state: 'started', comment: 'first' }, config: { cpu: 'host' } },
       },
     },
-    { guests: { by_tag: { db: 'shutdown' } } },
+    { guests: { policy: { 'tag:db': 'shutdown' } } },
   ],
   [
     'replicas, and services that do not fail back or are left to nobody',
@@ -226,9 +226,9 @@ function withoutAges({ evidence, ...finding }: { readonly evidence: string }): o
 
 const runs: readonly (readonly [what: string, world: WorldSpec, keys?: unknown])[] = [
   ['three nodes', threeNodeWorld],
-  ['five nodes', fiveNodeWorld, { guests: { by_vmid: { '111': 'shutdown' } } }],
+  ['five nodes', fiveNodeWorld, { guests: { policy: { '111': 'shutdown' } } }],
   ['two nodes without a tie-breaker', presetWorlds['two-nodes'] ?? { nodes: {} }],
-  ['a lone node', presetWorlds['lone-node'] ?? { nodes: {} }, { guests: { default: 'shutdown' } }],
+  ['a lone node', presetWorlds['lone-node'] ?? { nodes: {} }, { guests: { policy: { all: 'shutdown' } } }],
   ['a migration network that is the one of the nodes', { ...threeNodeWorld, migrationNetwork: '10.99.0.0/24' }],
   ['a guest that cannot leave', { ...threeNodeWorld, guests: { 101: { on: 'pve2', config: { hostpci0: '0000:01:00.0' } } } }],
 ];

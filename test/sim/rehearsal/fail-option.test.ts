@@ -7,7 +7,7 @@ import { config } from '../../builders/cluster.ts';
 
 let stage: FaultTargets;
 before(async () => {
-  const policy = config({ guests: { by_vmid: { '110': 'shutdown', '112': 'restart' } } });
+  const policy = config({ guests: { policy: { '110': 'shutdown', '112': 'restart' } } });
   const { cluster, plan } = await planSimulatedCluster({ world: fiveNodeWorld, ownNode: 'pve1' }, policy);
   stage = { world: fiveNodeWorld, ownNode: 'pve1', config: policy, cluster, plan };
 });

@@ -11,7 +11,7 @@ import { config } from '../../builders/cluster.ts';
 import { withPlainText } from '../../support/plain-text.ts';
 
 const noFault = { version: 'x', fail: [], everySingleFault: false, save: true };
-const fiveKeys = { guests: { by_vmid: { '111': 'shutdown' } }, limits: { moves_at_once: 3 } };
+const fiveKeys = { guests: { policy: { '111': 'shutdown' } }, limits: { moves_at_once: 3 } };
 
 /** This is a Saturday, because a real cluster is not discovered at the simulator's default start time. */
 const seenAtMs = Date.UTC(2026, 10, 21, 13, 20);
@@ -73,7 +73,7 @@ const saved: readonly (readonly [what: string, world: WorldSpec, keys: unknown, 
   ['two faults and another course of events', threeNodeWorld, {}, ['pve3 returns-after 10m', 'guest 102 refuses-migration'], 7],
   ['a run that is blocked', presetWorlds['two-nodes'] ?? { nodes: {} }, {}, [], 0],
   // With seed 0, the guests stop between the broadcasts of the original and of the replay, which starts at a different second.
-  ['a node alone', presetWorlds['lone-node'] ?? { nodes: {} }, { guests: { default: 'shutdown' } }, [], 1],
+  ['a node alone', presetWorlds['lone-node'] ?? { nodes: {} }, { guests: { policy: { all: 'shutdown' } } }, [], 1],
   ['the node that carries the run and stays off', threeNodeWorld, {}, ['pve1 never-returns'], 0],
 ];
 for (const [what, world, keys, fail, seed] of saved)
@@ -315,7 +315,7 @@ test('copies a backup server that is shut down for its node, even if it has no t
     110: { on: 'pve2', name: 'pbs', config: { agent: '1' }, inside: { product: 'pbs', pending: [], stores: { tank: '' } } },
   } as const;
   const named = {
-    guests: { by_vmid: { '110': 'shutdown' } },
+    guests: { policy: { '110': 'shutdown' } },
     machines: { backup: { kind: 'pbs', vmid: 110, name: 'pbs' } },
     upgrade: 'none',
     reboot: 'always',

@@ -14,7 +14,7 @@ const worlds: readonly (readonly [what: string, world: WorldSpec, keys: Scenario
   [
     'five nodes with HA',
     fiveNodeWorld,
-    { guests: { by_vmid: { '111': 'shutdown' } } },
+    { guests: { policy: { '111': 'shutdown' } } },
     ['pve2 down at drain', 'pve2 down at maintenance-off'],
   ],
 ];

@@ -181,8 +181,8 @@ for (const text of rehearsed) {
 }
 
 test('accepts `patch: all`, as the configuration file does, also in an edit', () => {
-  const config = '{ guests: { patch: all, never_patch_tags: old } }';
+  const config = '{ guests: { patch: all } }';
   const edit = `do:\n  - { when: start, person: edits-config, config: ${config} }`;
   const scenario = parseScenario(`intent: A run must end\nworld: three-nodes\nconfig: ${config}\n${edit}\n${end}`, 'a.yaml');
-  assert.deepEqual(scenario.config, { guests: { patch_all: true, never_patch_tags: ['old'] } });
+  assert.deepEqual(scenario.config, { guests: { patch: { all: true } } });
 });

@@ -14,7 +14,7 @@ async function createSite(inside: OsSpec = {}, config = ''): Promise<{ program: 
   const program = await SimulatedProgram.make({
     world: { nodes: { pve1: {} }, guests: { 110: { kind: 'lxc', name: 'app', on: 'pve1', inside: { pending: [update], ...inside } } } },
     ownNode: 'pve1',
-    config: `guests: { default: shutdown, patch: { app: { snapshot: false } } }\n${config}`,
+    config: `guests: { policy: { all: shutdown }, patch: { app: { snapshot: false } } }\n${config}`,
   });
   const guest = program.world.guest(110).inside;
   assert(guest !== undefined);

@@ -15,7 +15,7 @@ guests:
     on: pve2
     config: { agent: '1' }
     inside: { product: omv, pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }], services: [smbd.service, nginx.service] }
-config: { guests: { by_vmid: { 104: shutdown } }, machines: { nas: { kind: omv, vmid: 110, name: nas, snapshot: true } } }
+config: { guests: { policy: { 104: shutdown } }, machines: { nas: { kind: omv, vmid: 110, name: nas, snapshot: true } } }
 do:
   - { when: machines/vm 110 (nas)/shut-guests started, link: cut, node: pve1 }
   - { when: +60s after machines/vm 110 (nas)/shut-guests started, link: mended, node: pve1 }
@@ -38,7 +38,7 @@ guests:
     on: pve2
     config: { agent: '1' }
     inside: { product: omv, pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }], services: [smbd.service] }
-config: { guests: { default: shutdown }, machines: { nas: { kind: omv, vmid: 110, name: nas } } }
+config: { guests: { policy: { all: shutdown } }, machines: { nas: { kind: omv, vmid: 110, name: nas } } }
 expect: { run: finished, guests: { each: { running: true, interruptions: 0 } } }
 `);
   assert.match(log.join('\n'), /vm 103 \(\w+\), which is locked \(backup\) although no running task holds the lock/);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildDiskCheckKey, describeDiskCheck, upgradeLegacyDiskBaseline } from '../../../src/stages/machines/disk-checks.ts';
+import { buildDiskCheckKey, describeDiskCheck } from '../../../src/stages/machines/disk-checks.ts';
 
 const sentences = [
   'array md0 has all of its disks',
@@ -9,15 +9,6 @@ const sentences = [
   '/dev/sda reports itself healthy',
 ];
 const keys = ['raid-complete:md0', 'btrfs-complete:/srv/a:b c', 'btrfs-error-free:/dev/sdb', 'smart-passed:/dev/sda'];
-
-test('converts the disk checks that 0.3.0 stored as sentences', () => {
-  assert.deepEqual(upgradeLegacyDiskBaseline({ services: ['smbd'], disks: sentences }), { services: ['smbd'], disks: keys });
-});
-
-test('leaves a current baseline and one without disks unchanged', () => {
-  assert.deepEqual(upgradeLegacyDiskBaseline({ disks: keys }), { disks: keys });
-  assert.deepEqual(upgradeLegacyDiskBaseline({ services: [] }), { services: [] });
-});
 
 test('describes each disk check, and shows an unknown key as it is', () => {
   assert.equal(buildDiskCheckKey('raid-complete', 'md0'), 'raid-complete:md0');

@@ -7,7 +7,7 @@ function createSite(hooks: readonly ShellHooks[] = []): Promise<SimulatedProgram
   return SimulatedProgram.make({
     world: { nodes: { pve1: {} }, guests: { 110: { kind: 'lxc', name: 'wifi', on: 'pve1', inside: {} } } },
     ownNode: 'pve1',
-    config: 'guests: { default: shutdown, patch: { wifi: { snapshot: false } } }',
+    config: 'guests: { policy: { all: shutdown }, patch: { wifi: { snapshot: false } } }',
     hooks,
   });
 }

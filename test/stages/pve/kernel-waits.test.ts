@@ -170,7 +170,7 @@ for (const [title, pve2, config, check, severity, headline] of [
   [
     'excluded',
     {},
-    { lead_node: 'pve2', excluded_nodes: ['pve2'] },
+    { lead_node: 'pve2', nodes: { pve2: { patch: false } } },
     'lead-node',
     'warning',
     'the lead node pve2 has patch: false, so no run gives it a new kernel',
@@ -178,7 +178,7 @@ for (const [title, pve2, config, check, severity, headline] of [
   [
     'off',
     { off: true },
-    { lead_node: 'pve2', excluded_nodes: ['pve2'] },
+    { lead_node: 'pve2', nodes: { pve2: { patch: false } } },
     'lead-node',
     'warning',
     'no node gets a new kernel, because the lead node pve2 is off',

@@ -7,7 +7,6 @@ import type { InventoryRow } from '../../../src/model/inventory/inventory.ts';
 import { summarizeSchedules, writeScheduleSummary, type ScheduleSummary } from '../../../src/web/status-api/schedule-summary.ts';
 import type { DashboardStatus } from '../../../src/web/status-api/status-schema.ts';
 import type { WebUiRequest, WebUiTextResponse } from '../../../src/web/http-messages.ts';
-import { webRequests } from '../../compatibility/web-routes.ts';
 import { buildContainer, NightlySite, securityFix } from '../../engine/records/nightly-site.ts';
 import { buildNodeRow, buildReading } from '../../model/inventory/rows.ts';
 import { beganAtMs, toJournalEntries, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
@@ -245,9 +244,22 @@ test("an administrator's token opens no other route, and never reaches the root 
   const headers = toHeaders('root@pam!all');
   assert.equal((await send(page, { headers })).status, 200);
   assert.equal((await send(page, { path: '/', headers: { cookie: `PVEAuthCookie=${headers.authorization}` } })).status, 401);
-  for (const { path, form } of webRequests.filter((request) => !/^\/(api|style|script)/.test(request.path))) {
-    const post = form && { method: 'POST', body: new URLSearchParams(form).toString() };
-    assert.equal((await send(page, { path, headers, ...post })).status, 401, path);
+  const run = '20261122-0400-abcd';
+  for (const path of [
+    '/',
+    '/machines/node/pve1',
+    '/machines/guest/300',
+    '/packages',
+    '/packages/sudo',
+    '/plan',
+    '/runs',
+    `/runs/${run}`,
+    '/live',
+  ])
+    assert.equal((await send(page, { path, headers })).status, 401, path);
+  for (const wish of ['look', 'pause', 'resume', 'cancel', 'hold', 'unhold', 'start', 'approve', 'what-if', 'withdraw']) {
+    const body = new URLSearchParams({ wish, run }).toString();
+    assert.equal((await send(page, { path: '/wish', headers, method: 'POST', body })).status, 401, wish);
   }
   assert.equal(page.countHelperCalls(), 0);
 });

@@ -8,7 +8,7 @@ import { isExplainedByOtherMachine, isExplainedByProblem, type ExposureVerdict }
 import type { MachineProblem } from '../../../model/records/open-problems.ts';
 import type { ExposureReport } from '../../../notifications/exposure-messages.ts';
 import { compareExposures, forgetDismissed, markAsReminded, reportedExposureSchema } from '../../../notifications/exposure-news.ts';
-import { findUnpatchedGuests, knownGuestSchema, migrateKnownVmids } from '../../../notifications/unpatched-guests.ts';
+import { findUnpatchedGuests, knownGuestSchema } from '../../../notifications/unpatched-guests.ts';
 import type { Alert } from '../../../notifications/news-and-reminders.ts';
 import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
 import { ignoreDiskFullError, type StateStore } from '../../../ports/store.ts';
@@ -17,8 +17,6 @@ const path = 'exposure-alerts.json';
 const fileSchema = z.object({
   reported: z.array(reportedExposureSchema).readonly(),
   knownGuests: z.array(knownGuestSchema).readonly().optional(),
-  /** Releases up to 0.9.0 stored this instead of `knownGuests`. */
-  knownVmids: z.array(z.number()).readonly().optional(),
   refreshedAtMs: z.number(),
 });
 
@@ -64,10 +62,9 @@ export async function claimExposureReport(
   const remembered = forgetDismissed(before.reported, await readDismissals(store));
   const { groups, ended, reported } = compareExposures(remembered, verdicts, (verdict) => isExplained(verdict, others), nowMs);
   const rows = inventory === undefined || inventory.guestListError !== undefined ? undefined : inventory.rows;
-  const known = before.knownGuests ?? migrateKnownVmids(before.knownVmids, rows);
+  const known = before.knownGuests;
   const { added = [], dropped = [], knownGuests = known } = rows === undefined ? {} : findUnpatchedGuests(known, rows);
-  const guests = knownGuests === undefined ? { knownVmids: before.knownVmids } : { knownGuests };
-  await save(store, { reported, ...guests, refreshedAtMs: occasion === 'refresh' ? nowMs : before.refreshedAtMs });
+  await save(store, { reported, knownGuests, refreshedAtMs: occasion === 'refresh' ? nowMs : before.refreshedAtMs });
   // The exclusion of a guest with an open problem has its own message.
   const droppedGuests = dropped.filter(
     (row) => !others.problems.some((problem) => problem.isUnwatched === true && problem.vmid === row.vmid),

@@ -1,7 +1,6 @@
 /** Reads and changes the cluster's list of rejected package versions. */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { omitUndefined } from '../../../model/omit-undefined.ts';
 import {
   isSameRejection,
   isValidRejectedPackage,
@@ -20,7 +19,7 @@ import type { Shell } from '../../../ports/shell.ts';
 import { CommandFailedError, commandTimeoutsMs, mutatingCommand, readOnlyCommand, type HostShell } from '../../core/command.ts';
 import { rawQuery, runQuery, tryQuery, type Query } from '../../core/query.ts';
 import { listReplacedRejections } from '../../../model/rejected-versions/rejection-expiry.ts';
-import { fromStoredRejection, toStoredRejection } from '../../../compat/rejection-reasons.ts';
+import { restoreRejectionFacts } from '../../../upgrade/rejections.ts';
 
 /** The list cannot be changed, for a reason that the administrator has to remove. */
 export class RejectionListError extends Error {
@@ -32,18 +31,25 @@ const maxFileBytes = 512 * 1024;
 
 const displayedTextSchema = z.string().transform((text) => toSingleLine(redactUrlQueries(text), maxRejectionReasonLength));
 
+const flag = z.literal(true).exactOptional();
+
 /** Unknown keys are errors, because a misspelt or newer key might change what an entry means. */
 const fileSchema = z.strictObject({
+  format: z.literal(6).optional(),
   rejections: z
     .array(
       z.strictObject({
         package: z.string().refine(isValidRejectedPackage, 'not a package name'),
         version: z.string().refine(isValidVersionPattern, 'not a version'),
         reason: displayedTextSchema,
-        by: displayedTextSchema.optional(),
+        by: displayedTextSchema.exactOptional(),
         atMs: z.number().min(0).max(8e15),
-        machine: z.string().min(1).pipe(displayedTextSchema).optional(),
-        automatic: z.literal(true).optional(),
+        machine: z.string().min(1).pipe(displayedTextSchema).exactOptional(),
+        automatic: flag,
+        isLeftInstalled: flag,
+        isRequested: flag,
+        hasFailedToInstall: flag,
+        installFailure: z.enum(['first', 'repeated']).exactOptional(),
       }),
     )
     .max(maxRejections),
@@ -64,16 +70,12 @@ export function parseRejections(text: string | undefined): RejectionList {
   }
   const { data, error } = fileSchema.safeParse(json);
   if (data === undefined) return damaged(error.issues.map(({ path, message }) => `${path.join('.') || 'content'}: ${message}`)[0] ?? '');
-  return knownValue(
-    data.rejections.map(({ by, machine, automatic, ...rest }) =>
-      fromStoredRejection({ ...rest, ...omitUndefined({ by, machine, automatic }) }),
-    ),
-  );
+  return knownValue(data.format === undefined ? data.rejections.map(restoreRejectionFacts) : data.rejections);
 }
 
 /** Writes one entry per line, so that a person can repair the file. */
 export function formatRejections(rejections: readonly Rejection[]): string {
-  return `{"rejections": [\n${rejections.map((rejection) => JSON.stringify(toStoredRejection(rejection))).join(',\n')}\n]}\n`;
+  return `{"format": 6, "rejections": [\n${rejections.map((rejection) => JSON.stringify(rejection)).join(',\n')}\n]}\n`;
 }
 
 /** A missing file means that nothing is rejected only while pmxcfs is mounted, which `.members` shows. */

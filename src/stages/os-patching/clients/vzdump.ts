@@ -12,7 +12,6 @@ import { getArchiveHookPath } from './private-archive.ts';
 const notesPrefixes = { update: 'before the updates of proxroll run ', 'saved-state': saveNotesPrefix } as const;
 type BackupPurpose = keyof typeof notesPrefixes;
 
-/** Release 0.6.0 wrote no suffix and set no protection. */
 const notesSuffix = ' (edit this note to keep the backup)';
 
 function formatNotes(run: string, purpose: BackupPurpose): string {
@@ -48,7 +47,7 @@ export function omitSavedStates(backups: readonly BackupVolume[]): readonly Back
   return backups.filter((backup) => !isSaveBackup(backup));
 }
 
-/** Like `findRunInBackupNotes`, but a backup of release 0.6.0 belongs to the administrator once they have protected it. */
+/** Like `findRunInBackupNotes`, but a protected backup whose notes lack the suffix belongs to the administrator. */
 export function findOwningRun(backup: BackupVolume): string | undefined {
   return backup.isProtected && backup.notes?.includes(notesSuffix) !== true ? undefined : findRunInBackupNotes(backup);
 }

@@ -49,7 +49,7 @@ export async function identifyBackups(
       if (known !== undefined && known.state !== 'held-foreign') await tracker.record(known, 'foreign');
       continue;
     }
-    // Release 0.7.0 dropped a corrupt backup from the record, but the journal of its run still names it.
+    // The journal of its run still names a corrupt backup that the record lacks.
     const dropped = known === undefined && listed.isCorrupt === true ? await tracker.readCopyOfRun(run) : undefined;
     const proof = expected.concat(dropped ?? []).find((copy) => copy.run === run && ((copy.name ?? name) === name || run === currentRun));
     const backup = { leftOut: [], ...proof?.backup, storage, node };
@@ -97,7 +97,6 @@ export async function deleteOwnBackup(
   });
 }
 
-/** Release 0.6.0 did not protect its backups. */
 export async function protectOwnBackups(tracker: CopyTracker, { hostShell, storage, volumes }: ListedBackups): Promise<void> {
   for (const copy of tracker.list().filter(({ state }) => state === 'kept' || state === 'unprotected')) {
     const listed = volumes.find(({ volume }) => volume === copy.name);

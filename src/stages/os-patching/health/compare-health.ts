@@ -132,7 +132,6 @@ function compareAddresses(before: MachineHealthBaseline, now: MachineHealthBasel
   const { linkAddresses, addresses = [], services = [] } = before;
   const current = now['linkAddresses']?.map(parseInterfaceAddress);
   if (current === undefined) return [];
-  // Releases up to 0.8.0 stored no interfaces.
   if (linkAddresses === undefined)
     return addresses.length > 0 && current.length === 0 ? [{ loss: { kind: 'address' }, text: 'it no longer has an address' }] : [];
   return listLostAddresses(linkAddresses.map(parseInterfaceAddress), current, services).map(({ link, address, isEssential }) => ({

@@ -46,7 +46,7 @@ export function compareTcpPorts({ before, now, workloads, hasBooted }: PortFacts
     const port = { label: `port ${place}`, program, service: owner?.subject.name, isOpen: isOpenIn(now, 'ports', place) };
     if (!lasting.includes(buildAutostartKey('ports', place))) {
       if (unattributedPorts.includes(place)) return [{ ...port, loss: unexplained }];
-      // A login's port is not worth a warning, and a container gets its own. Releases up to 0.7.0 stored no owners.
+      // A login's port is not worth a warning, and a container gets its own.
       return owned.has(place) || before['workloads'] === undefined ? [{ ...port, loss: 'harmless' }] : [];
     }
     const isComparable = !port.isOpen && program !== '' && owner?.loss === undefined;

@@ -23,8 +23,6 @@ import { rich } from '../../../model/text/rich-text.ts';
 export interface StageSpecificHealthChecks {
   read(step: MachineStep, context: RunContext): Promise<MachineHealthBaseline>;
   readonly missing: MissingItemMessages;
-  /** Converts a baseline that an earlier release stored to the current format. */
-  readonly upgradeStored?: (baseline: MachineHealthBaseline) => MachineHealthBaseline;
 }
 
 export const noExtraChecks: StageSpecificHealthChecks = { read: () => Promise.resolve({}), missing: {} };
@@ -88,7 +86,7 @@ export async function readHealth(
   context: RunContext,
   extra: StageSpecificHealthChecks,
 ): Promise<HealthReading> {
-  const before = omitEditedChecks(extra.upgradeStored?.(stored) ?? stored, step, context);
+  const before = omitEditedChecks(stored, step, context);
   const observe = async (): Promise<MachineObservation> => {
     const inside = await observeMachine(getHostShell(context, step.node), before);
     const { addresses = [], ports = [] } = inside.lists;

@@ -32,7 +32,7 @@ export function parseListener(text: string): ListeningPort {
   return { place: text.slice(0, text.indexOf(' ')), program: text.slice(text.indexOf(' ') + 1) };
 }
 
-/** Releases up to 0.7.0 stored only names. */
+/** A baseline without `workloads` has only their names. */
 export function listBaselineWorkloads(baseline: MachineHealthBaseline): readonly Workload[] {
   const { workloads, services = [], containers = [], failed = [], lasting = [] } = baseline;
   if (workloads !== undefined) return workloads.map(parseWorkload);

@@ -10,7 +10,6 @@ export function explainReplacedGuest(step: MachineStep | undefined, guests: Quer
   const name = current && findGuestName(current);
   if (step === undefined || current === undefined || name === undefined) return undefined;
   if (step.guestUid !== undefined && step.guestUid === getGuestUid(current)) return undefined;
-  // The titles are compared, because the plans of 0.4.0 and older have the name nowhere else.
   const title = formatGuestTitle({ ...current, name });
   return title === step.node ? undefined : `its VMID now belongs to ${title}, which may be a different guest`;
 }

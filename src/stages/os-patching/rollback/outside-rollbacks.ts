@@ -5,7 +5,6 @@
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { addFailedSet, RejectionListError } from '../../../clients/proxmox/cluster/rejections.ts';
-import { formatOutsideReason, fromStoredRejection } from '../../../compat/rejection-reasons.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { readMachineRecords, updateMachineRecords } from '../../../engine/records/record-store.ts';
@@ -104,7 +103,8 @@ async function readRestoredBackup(
 }
 
 export function listOutsideRejections({ vmid, runs: [run = ''], suspects, atMs }: OutsideRollback): readonly Rejection[] {
-  return toFailedSet(suspects, { reason: formatOutsideReason(run), atMs, machine: `${vmid}` }).map(fromStoredRejection);
+  const reason = `the guest was rolled back in Proxmox VE to before run ${run}, which a person has requested`;
+  return toFailedSet(suspects, { reason, atMs, machine: `${vmid}`, isRequested: true });
 }
 
 /** @returns The rollbacks that were found, each with the error that has kept it from being stored. */

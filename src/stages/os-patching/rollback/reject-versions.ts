@@ -11,7 +11,7 @@ import type { RunContext } from '../../../engine/context/run-context.ts';
 import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { automaticRejectionAuthor, mayBeSecurityFix, updateCommandName } from '../../../model/rejected-versions/rejection-expiry.ts';
 import { stripArchitecture, type PackageChange } from '../../../model/packages/package-set.ts';
-import { isValidRejectedPackage, type Rejection } from '../../../model/rejected-versions/rejection.ts';
+import { isValidRejectedPackage, maxRejectionReasonLength, type Rejection } from '../../../model/rejected-versions/rejection.ts';
 import {
   adviseListingSuspects,
   adviseOnTakenBackUpdates,
@@ -20,7 +20,6 @@ import {
 } from '../../../model/rejected-versions/rejection-text.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import { formatAutomaticReason, formatRequestedReason } from '../../../compat/rejection-reasons.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** It is unknown which update did the damage, so all are rejected as a set. A failure to store that is a warning. */
@@ -34,17 +33,25 @@ export async function rejectVersionsOfFailedUpgrade(
   if (guest === undefined || turn === undefined) return;
   const { shell, clock } = context.runtime.ports;
   const machine = String(guest.vmid);
-  const installFailure = isLeftInstalled ? undefined : findInstallFailure(turn, state, context.getClusterState().rejections);
-  const reason =
-    state.guestRollback !== undefined
-      ? formatRequestedReason(state.run, isLeftInstalled)
-      : formatAutomaticReason(state.run, isLeftInstalled, findFailedPackage(turn, state), installFailure);
+  const isRequested = state.guestRollback !== undefined;
+  const failedPackage = isRequested ? undefined : findFailedPackage(turn, state);
+  const failure = isRequested || isLeftInstalled ? undefined : findInstallFailure(turn, state, context.getClusterState().rejections);
+  const facts: RejectionFacts = {
+    ...(isLeftInstalled ? { isLeftInstalled } : {}),
+    ...(isRequested ? { isRequested } : {}),
+    ...((failure ?? failedPackage) === undefined ? {} : { installFailure: failure ?? 'first' }),
+  };
   // A command that used to fail without harm does not explain the damage.
   const isCommandToBlame = hasCommandOfTurnFailed(turn, state) && (await readRecordBeforeRun(node, context))?.lastTurn?.result !== 'failed';
   const suspects = listSuspectedUpdates(turn, state)
     // The fixes stay in the command's set, so that the next run installs them without it, however late that run is.
     .filter((update) => !isCommandToBlame || update.name === updateCommandName || mayBeSecurityFix(update));
-  const rejections = toFailedSet(suspects, { reason, atMs: clock.now(), machine });
+  const rejections = toFailedSet(suspects, {
+    reason: describeReason(state.run, facts, failedPackage),
+    atMs: clock.now(),
+    machine,
+    ...facts,
+  }).map((one): Rejection => (one.package === failedPackage ? { ...one, hasFailedToInstall: true } : one));
   // Nothing would show that the work of a command alone has been taken back.
   if (rejections.length === 0 || (isLeftInstalled && rejections.every((one) => one.package === updateCommandName))) return;
   const warn = (headline: string, advice: RichText) => context.record({ type: 'warned', subject: node, headline, advice });
@@ -60,16 +67,25 @@ export async function rejectVersionsOfFailedUpgrade(
   if (state.guestRollback !== undefined) return warn(describeTakenBackSet(rejections), adviseOnTakenBackUpdates(guest.vmid, suspects));
   const retry = rich`to try ${rejections.every((one) => one.package === updateCommandName) ? 'it' : 'them'} again: ${cmd`proxroll reject --lift --machine ${machine}`}`;
   await warn(
-    describeFailedSet(rejections, installFailure !== undefined && listSuspectedUpdates(turn, state).some(mayBeSecurityFix)),
+    describeFailedSet(rejections, failure !== undefined && listSuspectedUpdates(turn, state).some(mayBeSecurityFix)),
     isSuspectSetNamed(listPackages(rejections)) ? retry : rich`${adviseListingSuspects(guest.vmid)}; ${retry}`,
   );
 }
 
+type RejectionFacts = Pick<Rejection, 'isLeftInstalled' | 'isRequested' | 'installFailure'>;
+
+function describeReason(run: string, { isLeftInstalled, isRequested, installFailure }: RejectionFacts, failedPackage?: string): string {
+  const event = `${isLeftInstalled ? 'the guest stopped working' : 'the guest was rolled back'} in run ${run}`;
+  if (installFailure === undefined) return isRequested ? `${event}, which a person has requested` : event;
+  const cause = failedPackage === undefined ? 'a failed installation' : `an error in ${failedPackage}`;
+  return `${event}${installFailure === 'repeated' ? ' once more' : ''}, after ${cause}`.slice(0, maxRejectionReasonLength);
+}
+
 export function toFailedSet(
   suspects: readonly PackageChange[],
-  origin: Pick<Rejection, 'reason' | 'atMs'> & { readonly machine: string },
+  origin: Pick<Rejection, 'reason' | 'atMs'> & RejectionFacts & { readonly machine: string },
 ): readonly Rejection[] {
-  const { reason, atMs, machine } = origin;
+  const { reason, atMs, machine, ...facts } = origin;
   return suspects
     .map(({ name, to }): Rejection => ({
       package: stripArchitecture(name),
@@ -79,6 +95,7 @@ export function toFailedSet(
       atMs,
       machine,
       automatic: true,
+      ...facts,
     }))
     .filter((rejection) => isValidRejectedPackage(rejection.package));
 }

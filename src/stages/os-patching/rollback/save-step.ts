@@ -74,7 +74,6 @@ export function withSaveDecision(shutDown: MachineStepHandler): MachineStepHandl
 /** @throws PauseError if the guest cannot be saved. */
 async function decideSave(step: MachineStep, context: RunContext): Promise<StepCrashRecoveryData> {
   const saving = context.state().steps.get(getSiblingStepId(step, 'save-state'))?.step;
-  // A rollback that release 0.8.0 or an older one has planned lacks that step.
   if (saving === undefined || !isMachineStep(saving)) {
     assertGateOpen({ state: 'missing' }, step, context);
     return {};
@@ -108,7 +107,6 @@ function assertGateOpen(progress: SaveProgress, step: MachineStep, context: RunC
   throw createUnsavedRefusal(step, { ...gap, why }, context);
 }
 
-/** Releases up to 0.10.0 also journaled the decision for a save of the kind `none`, or for an incomplete one. */
 function getSave(step: MachineStep, context: RunContext): RollbackSave {
   if (step.save !== undefined) return step.save;
   const { kind, storage, leftOut, why } = getStepRecoveryData(context.state(), getSiblingStepId(step, 'shut-down')) ?? {};

@@ -101,7 +101,7 @@ export async function recoverUnfinishedRollback(
   const leftovers = await readSnapshotLeftovers(tool, name, 'rollback');
   if (leftovers.kind !== 'none') {
     getRollbackProgress(context).delete(step.id);
-    // Release 0.4.0 and older did not journal that a rollback had begun.
+    // Its leftovers prove that the rollback has begun.
     await recordUnfinishedRollback(step, name, context);
   }
   // A job that has failed without locking the guest has touched no disk.

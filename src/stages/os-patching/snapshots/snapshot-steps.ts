@@ -174,8 +174,7 @@ async function assertNoSnapshotPileUp(step: MachineStep, context: RunContext): P
 }
 
 /**
- * Returns the name of the snapshot to which this guest would be rolled back. If the run was started by proxroll 0.3.0 or older, the
- * snapshot may have been taken by an earlier run.
+ * Returns the name of the snapshot to which this guest would be rolled back.
  */
 export function getRollbackSnapshotName(step: MachineStep, context: RunContext): string | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));

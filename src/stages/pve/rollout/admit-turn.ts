@@ -83,7 +83,8 @@ function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed:
  */
 export function deferUnannouncedReboot(node: string, decision: RebootDecision, context: RunContext): RebootDecision {
   const request = { admitted: getAdmittedPlan(context), run: context.state(), config: context.runtime.config };
-  if (decision.reasons.length === 0 || isRunBoundToPlan(request.run, request.config) || admitLateRestart(node, request)) return decision;
+  if (decision.reasons.length === 0 || isRunBoundToPlan(request.run, request.config) || admitLateRestart(node, request.admitted))
+    return decision;
   const left: Cause = {
     code: 'restart.due',
     headline: `a reboot is due (${decision.reasons.join('; ')}) but the plan did not announce it`,

@@ -460,7 +460,7 @@ test('says once that an excluded guest is no longer watched, and reminds again o
   assert.deepEqual([await site.refresh(1), await site.refresh(7)], [[], ['error: still open: ct 110 (wiki), needs repair']]);
 });
 
-test('repeats nothing that 0.7.0 has reported', async () => {
+test('repeats no problem and no refusal that 0.7.0 has reported', async () => {
   const site = new Site();
   const common = {
     schedule: 'nightly',
@@ -473,15 +473,10 @@ test('repeats nothing that 0.7.0 has reported', async () => {
   const alerts = [
     { ...common, source: 'machine', schedule: undefined, subject: 'nas', key: '111/damage' },
     { ...common, source: 'start', schedule: 'monthly', key: 'quorum/pve2' },
-    { ...common, source: 'result', key: 'ct 110 (wiki): the check web was already failing before the upgrade' },
-    { ...common, source: 'notice', key: 'kernel series: pve2 waits for 6.17 (#)' },
   ];
   site.disk.files.set('alerts.json', JSON.stringify({ alerts, remindedAtMs: site.clock.now() }));
   site.problems = [buildProblem('damage', { machine: 'nas', vmid: 111 })];
   assert.deepEqual(await site.refuse(['quorum/pve2'], { schedule: 'monthly' }), []);
-  assert.deepEqual(await site.announce({ plan: emptyPlan, findings: [buildFinding('kernel-series', 'info')] }), []);
-  assert.deepEqual([await site.finish(withWarnings('a')), await site.finish(withWarnings('a'))], [[], []]);
-  assert.deepEqual(await site.finish(withWarnings('a', 'b')), ['warning: On wiki, b']);
 });
 
 function postpone(site: Site, more: Partial<RunState> = {}, delivery: 'due' | 'if-news' = 'if-news'): Promise<readonly string[]> {

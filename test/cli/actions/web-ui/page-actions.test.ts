@@ -6,7 +6,6 @@ import type { WebUiRootOnlyData, WebUiAction, WebUiActionResult } from '../../..
 import { readInventory } from '../../../../src/engine/inventory/inventory-file.ts';
 import { readNewestFullPlan } from '../../../../src/engine/approval/saved-plans.ts';
 import { clusterHoldPath } from '../../../../src/model/holds-and-freezes/holds-and-freezes.ts';
-import { fromStored, webUiResultLayout } from '../../../../src/model/stored-names.ts';
 import { presetWorlds } from '../../../../sim/world/presets.ts';
 import { administrator, auditor, noAccess, type Acl } from '../../../web/fake-proxmox-login.ts';
 import { createPausingService } from '../../pausing-service.ts';
@@ -52,11 +51,11 @@ for (const wish of all)
     const ask = async (login: Awaited<ReturnType<typeof unusedPageHooks.login>>) => {
       const readLine = () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish }));
       // No action is provided, so using any of them fails the call.
-      const { out, exit } = await runFakeCli(['page', 'act'], {
+      const { out, exit } = await runFakeCli(['web', 'act'], {
         environment: { page: { ...unusedPageHooks, readLine, login: () => Promise.resolve(login) } },
       });
       assert.equal(exit, 0);
-      return fromStored(JSON.parse(out), webUiResultLayout) as WebUiActionResult;
+      return JSON.parse(out) as WebUiActionResult;
     };
     for (const kind of ['none', 'half', 'over', 'refused'] as const)
       assert.equal(refusal(await ask({ kind })), 'Proxmox VE did not accept your login');
@@ -96,7 +95,11 @@ for (const [title, acl, denied] of [
 test('checks the privileges on the nodes and guests that a plan or run affects, and on no others', async () => {
   const guests = { 101: { kind: 'qemu', on: 'pve2' }, 102: { kind: 'qemu', on: 'pve1' } } as const;
   const world = { ...(presetWorlds['three-nodes'] ?? { nodes: {} }), guests };
-  const service = await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n' });
+  const service = await SimulatedProgram.make({
+    world,
+    ownNode: 'pve1',
+    config: 'after_first_node: wait\nnodes: { pve1: { patch: false } }\n',
+  });
   const plan = await lookedAt(service);
   const allowed = { '/': administrator, '/nodes/pve1': noAccess, '/vms/102': noAccess };
   const assertRefused = async (action: WebUiAction) => {
@@ -146,11 +149,11 @@ test('rejects an invalid action before checking the login', async () => {
     ...unusedPageHooks,
     readLine: () => Promise.resolve('{"ticket":"T","from":"x","wish":{"wish":"shell","run":"; reboot"}}'),
   };
-  assert.match((await runFakeCli(['page', 'act'], { environment: { page } })).out, /the web UI sent an invalid request/);
+  assert.match((await runFakeCli(['web', 'act'], { environment: { page } })).out, /the web UI sent an invalid request/);
 });
 
 test('plans, starts and executes a run as the user who pressed the button', async () => {
-  const service = await make('after_first_node: wait\nexcluded_nodes: [pve1]\n');
+  const service = await make('after_first_node: wait\nnodes: { pve1: { patch: false } }\n');
   const plan = await lookedAt(service);
   assert.deepEqual(await service.wishes({ wish: 'start', plan }), { said: 'The run is starting' });
   await service.ends();

@@ -80,7 +80,7 @@ for (const [source, ipsets, localnet] of [
   test(`limits the suggested firewall rule to the source ${source}`, async () => {
     const { calls } = await node({ [here]: page }, { firewall: 'enabled', ipsets, localnet });
     assert.equal(
-      (JSON.parse((await calls('on', '--json')).out) as { rule: string }).rule,
+      (JSON.parse((await calls('on', '--json')).out) as { firewallCommand: string }).firewallCommand,
       `pvesh create /nodes/pve1/firewall/rules --type in --action ACCEPT --source ${source} --proto tcp --dport 8016 --enable 1`,
     );
   });

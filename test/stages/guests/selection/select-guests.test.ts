@@ -53,7 +53,7 @@ test('selects guests by patch_tags and excludes them by never_patch_tags', () =>
     guest(103, { name: 'mail', tags: ['by-hand'] }),
     guest(104, { name: 'other', tags: ['weekly-not'] }),
   ];
-  const wanted = config({ guests: { patch: { 103: 'mail' }, patch_tags: ['weekly'], never_patch_tags: ['by-hand'] } });
+  const wanted = config({ guests: { patch: { 'tag:weekly': true, 'tag:by-hand': 'never', 103: 'mail' } } });
   const found = selectGuestsToPatch(wanted, clusterState({ guests: knownValue(guests) }));
   assert.deepEqual(
     found.machines.map((machine) => machine.guest?.vmid),

@@ -14,7 +14,7 @@ guests:
 machines:
   192.0.2.5: { name: nas, product: omv, pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }] }
 config:
-  guests: { by_vmid: { 104: shutdown, 105: shutdown } }
+  guests: { policy: { 104: shutdown, 105: shutdown } }
   machines: { nas: { kind: omv, host: 192.0.2.5 } }
 do: [{ when: machines/nas/restart started, guest: 104, does: fails-to-start }]
 expect: { run: finished }

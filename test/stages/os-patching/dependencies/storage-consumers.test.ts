@@ -7,7 +7,7 @@ const machine = { name: 'nas', addresses: ['192.0.2.30'] };
 const configFacts = { volumes: [volume('scsi0', 'nfs')] };
 const [stoppable, migrating] = [guest(101, { configFacts }), guest(102, { configFacts })];
 const managed = guest(103, { configFacts, ha: { requested: 'started', crmState: 'started' } });
-const settings = config({ guests: { by_vmid: { 101: 'shutdown', 103: 'shutdown' } } });
+const settings = config({ guests: { policy: { 101: 'shutdown', 103: 'shutdown' } } });
 const move = 'move its configuration entry from guests.patch to machines';
 const allow = 'allow the shutdown with guests: { policy: { 102: shutdown } }';
 const mustRun = (title: string): string => `this machine stores the disks of ${title}, which must keep running`;

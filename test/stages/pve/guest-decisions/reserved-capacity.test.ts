@@ -131,7 +131,7 @@ const returns: readonly (readonly [title: string, given: Given, fits: boolean])[
   ],
   ['a node in HA maintenance', { ...roomy, cluster: { ha: haWith([]) } }, true],
   ['a node with an older QEMU', { ...roomy, nodes: [withOlderQemu('pve1')] }, true],
-  ['a node in never_migrate_to', { ...roomy, config: { never_migrate_to: ['pve1'] } }, true],
+  ['a node with receive_guests: false', { ...roomy, config: { nodes: { pve1: { receive_guests: false } } } }, true],
 ];
 for (const [title, given, fits] of returns)
   test(`a returning guest ${fits ? 'fits' : 'does not fit'} on ${title}`, () => {

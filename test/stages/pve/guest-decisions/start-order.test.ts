@@ -18,7 +18,7 @@ import {
 import { failed, justUnder, operated } from './rounds.ts';
 import { buildSituation, type PastEvent } from './situations.ts';
 
-const stopped = config({ guests: { by_tag: { stop: 'shutdown', dies: 'leave' } } });
+const stopped = config({ guests: { policy: { 'tag:stop': 'shutdown', 'tag:dies': 'leave' } } });
 const mover = guest(101);
 const first = guest(102, { tags: ['stop'], configFacts: { startOrder: 1 } });
 const second = guest(103, { tags: ['stop'], configFacts: { startOrder: 2 } });

@@ -10,7 +10,7 @@ test('starts a stopped guest as soon as its node has quorum again', async () => 
       `intent: A guest that is down where there is no quorum must be started as soon as there is
 world: three-nodes
 due: [pve1]
-config: { deadlines: { drain: 15 }, guests: { by_vmid: { '101': restart } } }
+config: { deadlines: { drain: 15 }, guests: { policy: { '101': restart } } }
 do:
   - { when: +4s after pve/pve1/drain started, node: pve1, link: cut }
   - { when: +90m after guest 101 stops, node: pve1, link: mended }

@@ -91,7 +91,7 @@ test('names the node, the guests and the missing memory if a later drain has no 
       },
     ],
   });
-  assert.deepEqual(plan(cluster, { guests: { by_vmid: { 101: 'shutdown' } } }).findings, []);
+  assert.deepEqual(plan(cluster, { guests: { policy: { 101: 'shutdown' } } }).findings, []);
 });
 
 test('counts the guests that undrain will start again', () => {
@@ -129,13 +129,14 @@ test('a standalone node needs the shutdown policy', () => {
     order: ['pve1'],
     findings: ['blocker guest-moves: pve1 cannot be drained for its upgrade, because vm 101 cannot be migrated'],
   });
-  assert.deepEqual(plan(cluster, { guests: { default: 'shutdown' } }), { order: ['pve1'], findings: [] });
+  assert.deepEqual(plan(cluster, { guests: { policy: { all: 'shutdown' } } }), { order: ['pve1'], findings: [] });
 });
 
 test('reports a guest whose policy is block', () => {
-  assert.deepEqual(plan(clusterState({ nodes: [on8('pve1'), node('pve2'), node('pve3')] }), { guests: { default: 'block' } }).findings, [
-    'blocker guest-policy: pve1 cannot be drained for its upgrade, because vm 101 cannot be migrated',
-  ]);
+  assert.deepEqual(
+    plan(clusterState({ nodes: [on8('pve1'), node('pve2'), node('pve3')] }), { guests: { policy: { all: 'block' } } }).findings,
+    ['blocker guest-policy: pve1 cannot be drained for its upgrade, because vm 101 cannot be migrated'],
+  );
 });
 
 test('proves nothing if a release or the list of guests is unknown', () => {

@@ -36,7 +36,7 @@ for (const [obligation, packages, keys, steps, named] of turns)
       nodes: [node('pve1'), node('pve2', { facts: { pending: knownValue(packages) } }), node('pve3')],
       guests: [guest(101, { node: 'pve2' }), guest(102, { node: 'pve2' })],
     });
-    const [nodePlan] = buildClusterPlan(cluster, config({ ...keys, guests: { by_vmid: { '102': 'shutdown' } } }), []).nodePlans;
+    const [nodePlan] = buildClusterPlan(cluster, config({ ...keys, guests: { policy: { '102': 'shutdown' } } }), []).nodePlans;
     const kinds = nodePlan?.steps.map(({ kind }) => kind).filter((kind) => /^(drain|upgrade|stop-guests|reboot)$/.test(kind));
     assert.equal(kinds?.join(' '), steps);
     assert.deepEqual(

@@ -15,7 +15,7 @@ const cases: readonly (readonly [title: string, replica: ReplicaFacts, change: t
   ['announces the sync if the drain follows the upgrade', replica(3601), kernel, { drain: 'when-rebooting' }, note],
   ['announces no sync of a recent replica', replica(3600), kernel, {}, undefined],
   ['announces no sync if the node is not drained', replica(3601), curl, {}, undefined],
-  ['announces no sync for a guest that is shut down', replica(3601), kernel, { guests: { default: 'shutdown' } }, undefined],
+  ['announces no sync for a guest that is shut down', replica(3601), kernel, { guests: { policy: { all: 'shutdown' } } }, undefined],
   ['announces no sync of a disabled job', { ...replica(3601), switchedOff: true }, kernel, {}, undefined],
   ['announces no sync of a replica that was never synced', { target: 'pve3', lastSyncS: knownValue(0) }, kernel, {}, undefined],
   ['announces no sync of a replica of unknown age', { target: 'pve3', lastSyncS: unknownValue('no answer') }, kernel, {}, undefined],

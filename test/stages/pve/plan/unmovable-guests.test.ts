@@ -25,7 +25,7 @@ test('does not count a guest as moved if it cannot move', () => {
 });
 
 test('advises the migrate policy only for a guest that can be migrated', () => {
-  const settings = config({ guests: { default: 'shutdown' } });
+  const settings = config({ guests: { policy: { all: 'shutdown' } } });
   const checked = {
     cluster,
     plan: buildClusterPlan(cluster, settings, []),

@@ -33,7 +33,7 @@ test('suggests the smallest fix for missing memory: how much on which node, or w
 });
 
 test('suggests a change that is really sufficient', () => {
-  assert.equal(buildClusterPlan(crowded, config({ guests: { by_vmid: { 101: 'shutdown' } } }), []).moves?.kind, 'planned');
+  assert.equal(buildClusterPlan(crowded, config({ guests: { policy: { 101: 'shutdown' } } }), []).moves?.kind, 'planned');
 });
 
 test('explains why a guest is tied to its node, and what would free it', () => {
@@ -44,13 +44,13 @@ test('explains why a guest is tied to its node, and what would free it', () => {
 });
 
 test('explains that a guest stays because of its policy', () => {
-  const [reason] = asked('101', clusterState({ nodes: buildThreeNodes() }), { guests: { by_vmid: { 101: 'shutdown' } } }) ?? [];
+  const [reason] = asked('101', clusterState({ nodes: buildThreeNodes() }), { guests: { policy: { 101: 'shutdown' } } }) ?? [];
   assert.deepEqual(reason, { subject: 'vm 101', why: 'its policy is shutdown', remedy: 'guests.policy.101: migrate' });
 });
 
 test('explains why a node is excluded, and suggests nothing for a node that is up to date', () => {
   const some = clusterState({ nodes: [node('pve1', { facts: { pending: knownValue(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
-  assert.deepEqual(asked('pve1', some, { excluded_nodes: ['pve1'] }), [
+  assert.deepEqual(asked('pve1', some, { nodes: { pve1: { patch: false } } }), [
     {
       subject: 'pve1',
       why: 'excluded by patch: false',

@@ -19,8 +19,8 @@ function createProgram(keys: object, configText = '{}'): Promise<SimulatedProgra
 async function listBlockers(program: SimulatedProgram, ...argv: readonly string[]): Promise<readonly Finding[]> {
   const { exit, out } = await program.calls([...argv, '--json']);
   assert.equal(exit, 3);
-  const { findings } = JSON.parse(out) as { findings: readonly (Finding & { what: string; next: string })[] };
-  return findings.filter(isBlockingFinding).map(({ what, next, ...rest }) => ({ ...rest, headline: what, advice: next }));
+  const { findings } = JSON.parse(out) as { findings: readonly Finding[] };
+  return findings.filter(isBlockingFinding);
 }
 
 const refusing = { pve2: { login: 'refused' }, pve3: { login: 'refused' } };

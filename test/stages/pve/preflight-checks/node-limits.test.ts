@@ -55,7 +55,7 @@ test('a damaged node stops all node work, if there are guests to patch', () => {
 
 test('sets no limit that does not help, or that leaves nothing to patch', () => {
   assert.deepEqual(decide(healthy, [block('packages', 'cluster')]), []);
-  assert.deepEqual(decide(halfInstalled, [], config({ excluded_nodes: ['pve3'] }), ['pve3']), []);
+  assert.deepEqual(decide(halfInstalled, [], config({ nodes: { pve3: { patch: false } } }), ['pve3']), []);
   assert.deepEqual(decide(healthy, [block('repositories')], plain, ['pve2']), []);
   assert.deepEqual(decide(immovable, [], plain, ['pve2']), ['reboot pve2: guest-moves']);
 });

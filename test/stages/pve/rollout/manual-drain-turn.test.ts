@@ -8,7 +8,7 @@ test('does not hand a drained node over while a guest that was restarted elsewhe
     world: three-nodes
     drain: pve2
     guests: { 102: { config: { agent: '1' }, inside: { answers-after: 9h } } }
-    config: { guests: { by_vmid: { 102: restart } } }
+    config: { guests: { policy: { 102: restart } } }
     expect: { run: paused, pause: guest.unresponsive }`);
   assert.deepEqual(
     events.flatMap((event) => (event.type === 'run.paused' ? [event.guestsDown] : [])),

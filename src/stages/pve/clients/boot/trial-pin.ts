@@ -30,8 +30,8 @@ export async function setTrialPin(target: HostShell, kernel: string): Promise<nu
 /**
  * Finds out who has set the pin in force.
  *
- * @param trial The journaled trial, if one has begun. It has no time if it was interrupted while it set the pin, or if release 0.4.0 or
- *   earlier began it. Only the kernel can be compared then.
+ * @param trial The journaled trial, if one has begun. It has no time if it was interrupted while it set the pin.
+ *   Only the kernel can be compared then.
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function readPinDuringTrial(

@@ -10,7 +10,7 @@ import { listHaServices } from './ha-settled.ts';
 
 /**
  * Returns the HA services that ran on the node when its maintenance began, and those that a rollback has to bring back for the run that it
- * has replaced. An older release that started the maintenance has recorded none.
+ * has replaced.
  */
 export function getHaServicesBeforeMaintenance(node: string, run: RunState): ReadonlySet<string> {
   const services = getStepRecoveryData(run, buildNodeStepId(node, 'maintenance-on'))?.['services'];
@@ -29,7 +29,7 @@ function findInheritedHaTurn(run: RunState): string | undefined {
   return node !== undefined && listInheritedHaServices(node, run).length > 0 ? node : undefined;
 }
 
-/** Returns false if an older release began the maintenance, or if a resumed run has requested it again after some guests had left. */
+/** Returns false if a resumed run has requested the maintenance again after some guests had left. */
 export function areHaServicesRecorded(node: string, run: RunState): boolean {
   const id = buildNodeStepId(node, 'maintenance-on');
   const known = run.steps.get(id);

@@ -21,7 +21,7 @@ export function addNamedGuests(discovered: ClusterState, stored: RecordSummary, 
     ...targets.flatMap((target) => parseGuestSelector(target) ?? []),
   ];
   const selectors = new Set(used.map(formatGuestSelector));
-  // Release 0.7.0 stored only the guests themselves.
+  // Until the list is stored, the records show which guests had these names.
   const known =
     stored.namedGuests ??
     listNamedGuests(

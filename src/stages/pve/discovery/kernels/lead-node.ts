@@ -12,7 +12,7 @@ import type { LeadNodeDecision } from '../../../../model/kernels/kernel-waits.ts
 import { listKernelRecords } from '../../../../model/kernels/update-trials.ts';
 import { combineQueryResults, knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../../model/query-result.ts';
 import { tryReadBootHistory } from './boot-history.ts';
-import { migrateLeadNodeFile } from './lead-node-migration.ts';
+import { migrateLeadNodeFile } from '../../../../upgrade/lead-node.ts';
 import { buildNodeHealthBaseline } from '../nodes/node-selectors.ts';
 import { readRecordedTrials, storeKernelRecords, withKernelRecords, withoutClearedFailures } from './update-trials.ts';
 

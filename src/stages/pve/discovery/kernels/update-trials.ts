@@ -17,7 +17,7 @@ import {
 import { knownValue, unknownValue, type QueryResult } from '../../../../model/query-result.ts';
 import type { Ports } from '../../../../ports/ports.ts';
 import { ignoreDiskFullError, type StateStore, type StoreLock } from '../../../../ports/store.ts';
-import { createCanaryRecordsSchema, failedGuestSchema } from './canary-records.ts';
+import { canaryRecordSchema, failedGuestSchema } from './canary-records.ts';
 
 /** Older records concern versions that no repository offers any more. */
 const maxRecords = 200;
@@ -77,7 +77,7 @@ const updateTrialsSchema = z.object({
       }),
     )
     .max(maxRecords),
-  canaries: createCanaryRecordsSchema(maxRecords),
+  canaries: z.array(canaryRecordSchema).max(maxRecords),
 });
 
 /** A damaged or unreadable file is unknown, and never means that nothing has failed. */

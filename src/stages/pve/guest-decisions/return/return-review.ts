@@ -146,7 +146,7 @@ function reviewStoppedGuest(
   state: GuestState,
   situation: Situation,
 ): AwayGuest | readonly GuestAction[] {
-  // The journal does not show a rollback by the administrator, or by release 0.4.0 or older.
+  // The journal does not show a rollback by the administrator.
   if (guest.lock === 'rollback' && findRunningTask(situation, guest.vmid) === undefined)
     return [giveUpOnRollback(guest, `do not start it before you have completed the rollback on ${guest.node} or restored a backup`)];
   if (!isUp(situation, guest)) return keepStoppedForServerInRollback(change, situation) ?? { guest, change, need: 'start' };

@@ -23,7 +23,7 @@ interface GuestWithoutBackup {
 export const checkBackups: PreflightCheck = (context) => {
   const { cluster, config, scope, checkedNodes } = context;
   if (scope.when !== 'start' || !cluster.guests.known) return [];
-  // The check is skipped for cluster states saved by proxroll 0.2.0 or earlier, which contain no backup information.
+  // No node was asked for its backups.
   if (cluster.nodes.every(({ host }) => !host.answered || host.facts.backups === undefined)) return [];
   const nodes = new Set(checkedNodes.map(({ name }) => name));
   const judge = createBackupChecker(cluster, config);

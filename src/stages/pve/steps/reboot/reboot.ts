@@ -65,8 +65,7 @@ import { readWriterDependencies } from '../../discovery/storage/file-server-gues
 import { suspendAutostart } from './suspend-autostart.ts';
 
 /**
- * The node's boot ID and `kernelBefore`. The other keys summarise the node's condition (`NodeCondition`) for reports. All but the ID are
- * missing if an older release started the step.
+ * The node's boot ID and `kernelBefore`. The other keys summarise the node's condition (`NodeCondition`) for reports.
  */
 interface BeforeReboot {
   readonly [key: string]: string;

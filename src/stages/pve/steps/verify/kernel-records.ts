@@ -162,7 +162,6 @@ export async function recordAcceptances(node: string, context: RunContext): Prom
 
 function describeAcceptances(record: KernelRecord, context: RunContext): readonly KernelEvent[] {
   const state = context.state();
-  // A run that 0.5.0 has paused has the baseline only in its journal.
   const rejoin = state.steps.get(buildNodeStepId(record.node, 'rejoin'))?.step;
   const before = rejoin?.kind === 'rejoin' && record.stage !== 'planned' ? rejoin.before : record.baseline;
   const tolerated = [...(record.baseline?.kernelErrors ?? []), ...(context.perRun.toleratedKernelErrors?.get(record.node) ?? [])];

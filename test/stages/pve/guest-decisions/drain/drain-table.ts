@@ -175,7 +175,7 @@ export function buildDrainSituation(given: Given): Situation {
     ...given,
     journal: journal.flat(),
     cluster: { ...base, storageServers: { share: 'nas' }, ...given.cluster },
-    config: { guests: { by_vmid: policies }, ...(given.config as object) },
+    config: { guests: { policy: policies }, ...(given.config as object) },
     facts: {
       status: ({ vmid }) =>
         reports(valueOrDefault((guests.find((one) => one.vmid === vmid) ?? neverAsked()).status, { kind: 'running' }))(),

@@ -143,7 +143,7 @@ testReturns([
   ],
   [
     'reports an HA guest that runs elsewhere and may not migrate',
-    { ...away, config: { guests: { default: 'shutdown' } } },
+    { ...away, config: { guests: { policy: { all: 'shutdown' } } } },
     'skip 101: it runs on pve2, and the policy for this guest does not allow migration',
     'reached',
   ],
@@ -174,8 +174,12 @@ testReturns([
   ],
   ['gives up after attempts.guest requests', exhausted, ...ignored],
   [
-    'does not blame never_migrate_to or an older QEMU',
-    { ...exhausted, config: { attempts: { guest: 2 }, never_migrate_to: ['pve1'] }, cluster: withHome({ facts: { versions: olderQemu } }) },
+    'does not blame receive_guests or an older QEMU',
+    {
+      ...exhausted,
+      config: { attempts: { guest: 2 }, nodes: { pve1: { receive_guests: false } } },
+      cluster: withHome({ facts: { versions: olderQemu } }),
+    },
     ...ignored,
   ],
   [

@@ -27,7 +27,7 @@ const failedAtHome: World = {
   journal: [...halted, ...operated(4, 'offline-migration', 'pve2>pve1'), ...operated(3, 'start', 'pve1', failed)],
 };
 const homeOffline = { nodes: offline('pve1') };
-const policy = (name: string): unknown => ({ guests: { default: name } });
+const policy = (name: string): unknown => ({ guests: { policy: { all: name } } });
 const blockedFor = (minutes: number): Required<World>['attempts'] => ({ 101: { blockedSinceMs: since(minutes) } });
 const verdict = (kind: 'wait' | 'refuse'): Required<World>['facts'] => ({ gate: () => ({ kind, why: 'it is needed', fix: 'wait' }) });
 const nameServers = knownValue([{ address: '192.0.2.53', vmid: 101 }]);
@@ -66,8 +66,8 @@ testReturns([
     waiting,
   ],
   [
-    'moves a guest home although its node is in never_migrate_to',
-    { ...away, config: { never_migrate_to: ['pve1'] } },
+    'moves a guest home although its node has receive_guests: false',
+    { ...away, config: { nodes: { pve1: { receive_guests: false } } } },
     ...moveHome(),
     waiting,
   ],

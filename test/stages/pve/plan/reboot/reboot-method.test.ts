@@ -180,7 +180,7 @@ test('chooses the fastest reboot method that is allowed and sufficient', () => {
 });
 
 test("prefers a node's own setting to the global one, whatever the node is called", () => {
-  const set = config({ reboot_by: 'auto', reboot_by_node: { pve2: 'normal' } });
+  const set = config({ reboot_by: 'auto', nodes: { pve2: { reboot_by: 'normal' } } });
   assert.deepEqual(
     ['pve1', 'pve2', 'constructor'].map((name) => getNodeSettings(set, name).reboot_by),
     ['auto', 'normal', 'auto'],

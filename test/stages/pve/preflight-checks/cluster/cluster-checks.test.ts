@@ -82,17 +82,17 @@ test('reports all problems in one pass, so that no check hides another', () => {
 testCheck('config-names', [
   [
     'names that exist are fine',
-    { cluster: clusterState(), config: config({ excluded_nodes: ['pve3'], guests: { by_vmid: { 101: 'shutdown' } } }) },
+    { cluster: clusterState(), config: config({ nodes: { pve3: { patch: false } }, guests: { policy: { 101: 'shutdown' } } }) },
     'nothing',
   ],
   [
     'an excluded node that does not exist stops the run',
-    { cluster: clusterState(), config: config({ excluded_nodes: ['pve33'] }) },
+    { cluster: clusterState(), config: config({ nodes: { pve33: { patch: false } } }) },
     ['blocker', /nodes\.pve33 names node pve33/],
   ],
   [
     'a policy for a guest that does not exist stops the run',
-    { cluster: clusterState(), config: config({ guests: { by_vmid: { 999: 'block' } } }) },
+    { cluster: clusterState(), config: config({ guests: { policy: { 999: 'block' } } }) },
     ['blocker', /guests\.policy\.999/],
   ],
   [
@@ -253,7 +253,10 @@ testCheck('online', [
   ],
   [
     'an excluded node that is offline stops the run as well',
-    { cluster: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: config({ excluded_nodes: ['pve3'] }) },
+    {
+      cluster: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }),
+      config: config({ nodes: { pve3: { patch: false } } }),
+    },
     ['blocker', /pve3 is offline/],
   ],
   [
@@ -282,7 +285,7 @@ testCheck('ssh', [
   ['a node that stopped answering is unknown', { cluster: silentWith('no-answer') }, ['unknown', /console of pve2/]],
   [
     'an excluded node that is silent is a warning',
-    { cluster: silentWith('unreachable'), config: config({ excluded_nodes: ['pve2'] }) },
+    { cluster: silentWith('unreachable'), config: config({ nodes: { pve2: { patch: false } } }) },
     ['warning', /will not be patched or receive guests/],
   ],
   [
@@ -513,7 +516,7 @@ testCheck('storages', [
   ['a storage for backups that is down is a warning', { cluster: down('pve2', { content: ['backup'] }) }, ['warning', /nfs/]],
   [
     'a storage that is down on an excluded node is a warning',
-    { cluster: down('pve3'), config: config({ excluded_nodes: ['pve3'] }) },
+    { cluster: down('pve3'), config: config({ nodes: { pve3: { patch: false } } }) },
     ['warning', /pve3/],
   ],
   [
@@ -567,7 +570,7 @@ testCheck('tasks', [
   ['any other task stops the run', { cluster: running(task({ type: 'qmclone' })) }, ['blocker', /task qmclone/]],
   [
     'a task on an excluded node is a warning',
-    { cluster: running(task()), config: config({ excluded_nodes: ['pve2'] }) },
+    { cluster: running(task()), config: config({ nodes: { pve2: { patch: false } } }) },
     ['warning', /pve2/],
   ],
   [
@@ -643,7 +646,7 @@ testCheck('proxlb', [
     'ProxLB on an excluded node stops the run as well',
     {
       cluster: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }),
-      config: config({ excluded_nodes: ['pve2'] }),
+      config: config({ nodes: { pve2: { patch: false } } }),
     },
     ['blocker', /pve2/],
   ],
@@ -725,13 +728,13 @@ testCheck('storage-servers', [
     'neither does one that goes down with the node, nor one that is stopped there for the reboot',
     {
       ...exported('192.0.2.12', onExport(101, 'pve2', ['dies']), onExport(102, 'pve2', ['stops'])),
-      config: config({ guests: { by_tag: { dies: 'leave', stops: 'shutdown' } } }),
+      config: config({ guests: { policy: { 'tag:dies': 'leave', 'tag:stops': 'shutdown' } } }),
     },
     'nothing',
   ],
   [
     'a stall that the policy leave accepts is still named',
-    { ...exported('192.0.2.12', onExport(101, 'pve1')), config: config({ guests: { default: 'leave' } }) },
+    { ...exported('192.0.2.12', onExport(101, 'pve1')), config: config({ guests: { policy: { all: 'leave' } } }) },
     ['warning', /a guest with disks on it will hang/, /vm 101 on pve1/, /shutdown policy/],
   ],
   [

@@ -22,7 +22,7 @@ function withUnreachableExcludedNode(hasProxpatch: boolean) {
   const nodes = buildThreeNodes('pve1', hasProxpatch ? { proxpatch: knownValue({ service: 'off' }) } : {}).map((node) =>
     node.name === 'pve3' ? { ...node, host: { answered: false, code: 'unreachable', why: 'timeout' } as const } : node,
   );
-  return { cluster: clusterState({ nodes }), config: config({ excluded_nodes: ['pve3'] }) };
+  return { cluster: clusterState({ nodes }), config: config({ nodes: { pve3: { patch: false } } }) };
 }
 
 const stop = /on pve2: systemctl disable --now proxpatch\.service$/;
@@ -32,7 +32,7 @@ testCheck('proxpatch', [
   ['passes if the service is disabled', withService('off'), 'nothing'],
   ['blocks while the service is active', withService('active'), ['blocker', /is running on pve2/, stop]],
   ['blocks if the service would start at boot', withService('enabled'), ['blocker', /stopped but enabled/, stop]],
-  ['blocks for an excluded node', { ...withService('active'), config: config({ excluded_nodes: ['pve2'] }) }, ['blocker', stop]],
+  ['blocks for an excluded node', { ...withService('active'), config: config({ nodes: { pve2: { patch: false } } }) }, ['blocker', stop]],
   ['blocks before the turn of another node', { ...withService('active'), scope: beforeNodeScope('pve3') }, ['blocker', stop]],
   ['blocks if the state is unknown', clusterWithNodeFacts({ proxpatch: unknownValue('no bus') }), ['unknown', /no bus/]],
   ['blocks for an unreachable excluded node if the cluster has ProxPatch', withUnreachableExcludedNode(true), ['unknown', /on pve3/]],
@@ -45,7 +45,7 @@ testCheck('proxpatch', [
   ],
   [
     'suggests only what is missing',
-    { ...withFile({ excludedNodes: ['pve3'] }), config: config({ excluded_nodes: ['pve3'] }) },
+    { ...withFile({ excludedNodes: ['pve3'] }), config: config({ nodes: { pve3: { patch: false } } }) },
     ['info', /settings \(nodes.pve3.receive_guests: false\)/],
   ],
   ['mentions the sudo rule with the user', withFile({ user: 'patch' }), ['info', /proxroll config sudoers.*\(ssh_user: patch\)/]],

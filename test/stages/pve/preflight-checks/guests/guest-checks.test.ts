@@ -26,7 +26,7 @@ const where = (...guests: readonly GuestFacts[]): CheckInput => ({ cluster: clus
 const atRest = (...guests: readonly GuestFacts[]): CheckInput => ({ cluster: clusterState({ guests }) });
 const policy = (asked: CheckInput, default_: GuestPolicy, more: object = {}): CheckInput => ({
   ...asked,
-  config: config({ guests: { default: default_, ...more } }),
+  config: config({ guests: { policy: { all: default_ }, ...more } }),
 });
 /** Builds a standalone node that needs a reboot. */
 const lone = (differs: Parameters<typeof standaloneNodeState>[0] = {}): CheckInput => ({
@@ -89,7 +89,7 @@ testCheck('guest-state', [
   ['a guest on a node that stays up is a warning', atRest(guest(101, { status: unknownValue('silent') })), ['warning', /silent/]],
   [
     'a guest on an excluded node is not judged',
-    { ...where(guest(101, { status: unknownValue('x') })), config: config({ excluded_nodes: ['pve1'] }) },
+    { ...where(guest(101, { status: unknownValue('x') })), config: config({ nodes: { pve1: { patch: false } } }) },
     'nothing',
   ],
   [
@@ -135,7 +135,7 @@ testCheck('guest-locks', [
   ['a lock on a node that stays up is a warning', atRest(guest(101, { lock: 'backup' })), ['warning', /backup/]],
   [
     'a lock on an excluded node is not judged',
-    { ...where(guest(101, { lock: 'backup' })), config: config({ excluded_nodes: ['pve1'] }) },
+    { ...where(guest(101, { lock: 'backup' })), config: config({ nodes: { pve1: { patch: false } } }) },
     'nothing',
   ],
 ]);
@@ -149,12 +149,12 @@ testCheck('guest-policy', [
   ],
   [
     'a vmid comes before a tag, a tag before the default',
-    policy(where(guest(101, { tags: ['db'] })), 'block', { by_tag: { db: 'block' }, by_vmid: { 101: 'migrate' } }),
+    policy(where(guest(101, { tags: ['db'] })), 'block', { policy: { 'tag:db': 'block', 101: 'migrate' } }),
     'nothing',
   ],
   [
     'of several tags the most careful wins',
-    policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { by_tag: { web: 'migrate', db: 'block' } }),
+    policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { policy: { 'tag:web': 'migrate', 'tag:db': 'block' } }),
     ['blocker', /vm 101/],
   ],
   ['a stopped guest keeps nothing up', policy(where(guest(101, stopped)), 'block'), 'nothing'],
@@ -167,7 +167,7 @@ testCheck('guest-policy', [
   ['a guest that may go down with its node keeps nothing up', policy(where(guest(101)), 'leave'), 'nothing'],
   [
     'tags that say different things keep a node up, and are named',
-    policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { by_tag: { web: 'migrate', db: 'shutdown' } }),
+    policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { policy: { 'tag:web': 'migrate', 'tag:db': 'shutdown' } }),
     [
       'blocker',
       /its tags select conflicting policies/,
@@ -177,12 +177,12 @@ testCheck('guest-policy', [
   ],
   [
     'a vmid decides between its tags',
-    policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { by_tag: { web: 'migrate', db: 'block' }, by_vmid: { 101: 'migrate' } }),
+    policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { policy: { 'tag:web': 'migrate', 'tag:db': 'block', 101: 'migrate' } }),
     'nothing',
   ],
   [
     'a guest only blocks the drain of a node that is never rebooted',
-    { ...where(guest(101)), config: config({ reboot: 'never', drain: 'always', guests: { default: 'block' } }) },
+    { ...where(guest(101)), config: config({ reboot: 'never', drain: 'always', guests: { policy: { all: 'block' } } }) },
     ['blocker', /keeps pve1 from being drained/],
   ],
   ['a node that stays up gets a warning', policy(atRest(guest(101)), 'block'), ['warning', /keeps pve1 from rebooting/]],
@@ -207,7 +207,7 @@ testCheck('guest-moves', [
   ],
   [
     'a guest that may be stopped and started does not',
-    policy(where(guest(101, pinned)), 'migrate', { by_vmid: { 101: 'shutdown' } }),
+    policy(where(guest(101, pinned)), 'migrate', { policy: { 101: 'shutdown' } }),
     'nothing',
   ],
   ['a stopped guest does not', where(guest(101, { ...pinned, ...stopped })), 'nothing'],
@@ -219,7 +219,11 @@ testCheck('guest-moves', [
   ['a node that stays up gets a warning', atRest(guest(101, pinned)), ['warning', /cannot be migrated/]],
   ['a locked guest is named by its lock only', where(guest(101, { ...pinned, lock: 'backup' })), 'nothing'],
   ['a lone node has nowhere to move to', { cluster: standaloneNodeState({ guests: [guest(101, pinned)] }) }, 'nothing'],
-  ['guests of an excluded node need not move', { ...where(guest(101, pinned)), config: config({ excluded_nodes: ['pve1'] }) }, 'nothing'],
+  [
+    'guests of an excluded node need not move',
+    { ...where(guest(101, pinned)), config: config({ nodes: { pve1: { patch: false } } }) },
+    'nothing',
+  ],
 ]);
 
 const large = { memoryBytes: knownValue(60 * gib) };
@@ -249,7 +253,11 @@ testCheck('memory', [
   ],
   ['guests that may be stopped and started do not count', policy(where(guest(101, large)), 'shutdown'), 'nothing'],
   ['stopped guests do not count', where(guest(101, { ...large, ...stopped })), 'nothing'],
-  ['an excluded node takes guests', { ...where(guest(101)), config: config({ excluded_nodes: ['pve2', 'pve3'] }) }, 'nothing'],
+  [
+    'an excluded node takes guests',
+    { ...where(guest(101)), config: config({ nodes: { pve2: { patch: false }, pve3: { patch: false } } }) },
+    'nothing',
+  ],
   [
     'the reserve counts',
     { ...where(guest(101, { memoryBytes: knownValue(45 * gib) })), config: config({ limits: { memory_reserve_percent: 0 } }) },
@@ -424,7 +432,7 @@ test('guest-moves: points to the line of an existing key, because a duplicate wo
     assert.ok('config' in loaded);
     return { ...where(...spread), config: loaded.config };
   };
-  assert.deepEqual(oneLine(loadedFrom('guests: { default: migrate }'))[0]?.[1]?.[0], 'guests.policy.101: shutdown');
-  const [finding] = runCheck('guest-moves', loadedFrom('guests:\n  by_vmid:\n    102: migrate\n'));
+  assert.deepEqual(oneLine(loadedFrom('guests: { policy: { all: migrate } }'))[0]?.[1]?.[0], 'guests.policy.101: shutdown');
+  const [finding] = runCheck('guest-moves', loadedFrom('guests:\n  policy:\n    102: migrate\n'));
   assert.match(String(finding?.advice ?? ''), /change guests\.policy\.102 \(\/c\.yaml:3\) to shutdown/);
 });

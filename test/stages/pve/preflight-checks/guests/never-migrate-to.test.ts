@@ -11,10 +11,10 @@ const withGuests = (...guests: readonly ReturnType<typeof guest>[]) => clusterSt
 const snapshot = withGuests(guest(102, { node: 'pve2' }));
 
 testCheck('guest-moves', [
-  ['passes if one target is left', { cluster: snapshot, config: config({ never_migrate_to: ['pve3'] }) }, 'nothing'],
+  ['passes if one target is left', { cluster: snapshot, config: config({ nodes: { pve3: { receive_guests: false } } }) }, 'nothing'],
   [
-    'blocks if every target is in never_migrate_to',
-    { cluster: snapshot, config: config({ never_migrate_to: ['pve1', 'pve3'] }) },
+    'blocks if every target has receive_guests: false',
+    { cluster: snapshot, config: config({ nodes: { pve1: { receive_guests: false }, pve3: { receive_guests: false } } }) },
     ['blocker', /pve1: it has receive_guests: false/, /\| remove nodes.pve1.receive_guests, or let/],
   ],
 ]);
@@ -22,12 +22,12 @@ testCheck('guest-moves', [
 testCheck('config-names', [
   [
     'blocks for a mistyped node',
-    { cluster: snapshot, config: config({ never_migrate_to: ['pev2'] }) },
+    { cluster: snapshot, config: config({ nodes: { pev2: { receive_guests: false } } }) },
     ['blocker', /^nodes.pev2 names node pev2/],
   ],
   [
     'warns about a removed node',
-    { cluster: snapshot, config: config({ never_migrate_to: ['pve9'] }) },
+    { cluster: snapshot, config: config({ nodes: { pve9: { receive_guests: false } } }) },
     ['warning', /^nodes.pve9 names node pve9/],
   ],
 ]);
@@ -36,16 +36,20 @@ const large = (vmid: number) => guest(vmid, { node: 'pve2', memoryBytes: knownVa
 testCheck('memory', [
   ['passes if two guests can be spread over two nodes', { cluster: withGuests(large(102), large(104)) }, 'nothing'],
   [
-    'does not count the memory of a node in never_migrate_to',
-    { cluster: withGuests(large(102), large(104)), config: config({ never_migrate_to: ['pve3'] }) },
+    'does not count the memory of a node with receive_guests: false',
+    { cluster: withGuests(large(102), large(104)), config: config({ nodes: { pve3: { receive_guests: false } } }) },
     ['blocker', /^(?!.*pve3 can accept).*pve1 can accept/],
   ],
 ]);
 
 for (const returnGuests of [true, false])
-  test(`never plans a drain onto a node in never_migrate_to (return_guests: ${returnGuests})`, () => {
+  test(`never plans a drain onto a node with receive_guests: false (return_guests: ${returnGuests})`, () => {
     const cluster = withGuests(guest(101, { node: 'pve1' }), guest(102, { node: 'pve2' }), guest(103, { node: 'pve3' }));
-    const { nodePlans, moves } = buildClusterPlan(cluster, config({ never_migrate_to: ['pve2'], return_guests: returnGuests }), []);
+    const { nodePlans, moves } = buildClusterPlan(
+      cluster,
+      config({ nodes: { pve2: { receive_guests: false } }, return_guests: returnGuests }),
+      [],
+    );
     assert.equal(moves?.kind, 'planned');
     assert.deepEqual(
       nodePlans.flatMap(({ out = [] }) => out).filter(({ to }) => to === 'pve2'),
@@ -58,7 +62,7 @@ for (const returnGuests of [true, false])
   });
 
 test('why-not names the setting', () => {
-  const settings = config({ never_migrate_to: ['pve3'] });
+  const settings = config({ nodes: { pve3: { receive_guests: false } } });
   const reasons = explainSkippedNodesAndGuests(
     '102',
     { cluster: snapshot, findings: [], plan: buildClusterPlan(snapshot, settings, []) },

@@ -17,7 +17,7 @@ testFindings('end-of-support', [
     /^warning pve2: pve2 runs Proxmox VE 8, which no longer .* \| support ended on 2026-08-31 \| .*: proxroll check --release 9$/,
   ],
   ['advises a manual upgrade of an older release', running('7.4.17'), /^warning pve2: .* on or before 2026-08-31 \| .* by hand/],
-  ['warns of an excluded node too', { ...running('8.4.1'), config: config({ excluded_nodes: ['pve2'] }) }, /^warning pve2: /],
+  ['warns of an excluded node too', { ...running('8.4.1'), config: config({ nodes: { pve2: { patch: false } } }) }, /^warning pve2: /],
   ['warns only at the start', { ...running('8.4.1'), scope: beforeNodeScope('pve2') }],
   ['leaves an unknown version to the check of versions', running(undefined)],
 ]);

@@ -132,7 +132,10 @@ testFindings('lead-node', [
   ['is silent if a kernel is withheld for another reason', leading(counting, { pve2: { facts: withholding('rejected') } })],
   ['is silent without a lead node', { cluster: { ...cluster, kernelDecisions: {} } }],
   ['is silent without a trial', { cluster: { ...clusterState({ nodes: cluster.nodes }), kernelDecisions: { lead: { node: 'pve3' } } } }],
-  ['is silent if no node is patched', leading(unknown, {}, { excluded_nodes: ['pve1', 'pve2', 'pve3'] })],
+  [
+    'is silent if no node is patched',
+    leading(unknown, {}, { nodes: { pve1: { patch: false }, pve2: { patch: false }, pve3: { patch: false } } }),
+  ],
   ['reports only at the start', { ...leading(counting), scope: beforeNodeScope('pve2') }],
   [
     'warns if the lead node cannot be inspected',

@@ -26,7 +26,7 @@ const fetching = (bytes: number, ...rows: readonly (readonly [mountPoint: string
     fileSystems: knownValue(rows.map(([mountPoint, totalBytes, freeBytes]): FileSystemFacts => ({ mountPoint, totalBytes, freeBytes }))),
     fetchBytes: knownValue(bytes),
   });
-const excluded = (asked: CheckInput): CheckInput => ({ ...asked, config: config({ excluded_nodes: ['pve2'] }) });
+const excluded = (asked: CheckInput): CheckInput => ({ ...asked, config: config({ nodes: { pve2: { patch: false } } }) });
 const turnOfOther = (asked: CheckInput): CheckInput => ({ cluster: { ...asked.cluster, lock: ourLock }, scope: beforeNodeScope('pve3') });
 
 const fullRoot = disks(['/', 45 * gib, 3.1 * gib]);
@@ -457,7 +457,7 @@ testCheck('versions', [
   ],
   [
     'a release of an excluded node counts',
-    { cluster: versions('8.4.1', '9.0.3', '9.0.3'), config: config({ excluded_nodes: ['pve1'] }) },
+    { cluster: versions('8.4.1', '9.0.3', '9.0.3'), config: config({ nodes: { pve1: { patch: false } } }) },
     ['blocker', /different releases/],
   ],
   ['Proxmox VE 8 is supported', { cluster: versions('8.0.0', '8.0.0', '8.0.0') }, 'nothing'],

@@ -63,7 +63,7 @@ testFindings('repositories', [
   ],
   [
     'compares with the next node if the local one is excluded',
-    { ...nodes(updated, plain, updated), config: config({ excluded_nodes: ['pve1'] }) },
+    { ...nodes(updated, plain, updated), config: config({ nodes: { pve1: { patch: false } } }) },
     /^blocker pve3: .* those of pve2 \| only on pve3: trixie-updates \|/,
   ],
   [

@@ -91,7 +91,7 @@ function withLockedDisk(input: CheckInput): CheckInput {
 
 const vault = guest(102, { node: 'pve2', name: 'vault' });
 const withIso = build(due, guest(102, { node: 'pve2', configFacts: { volumes: [volume('ide2', 'isos', { use: 'iso' })] } }));
-const shutdown = config({ guests: { default: 'shutdown' } });
+const shutdown = config({ guests: { policy: { all: 'shutdown' } } });
 const lacksImage = /^blocker vm 102: vm 102 would not start again without its ISO image .*; draining pve2 restarts it/;
 
 testFindings('restart-risk', [

@@ -97,14 +97,14 @@ for (const [description, state, who, returns, why] of cases)
 const after = {
   displacedGuests: [
     { vmid: 101, title: 'vm 101 (web)', on: 'pve2', planned: 'pve1', why: 'pve1: it is on hold' },
-    { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', why: 'the HA manager has it there' },
+    { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', placedByHa: true as const, why: 'the HA manager has it there' },
   ],
   oldQemu: [{ vmid: 103, title: 'vm 103 (mail)', on: 'pve3' }],
   uncheckedReason: 'pve4: no route',
 };
 
 test('treats a placement by the HA manager as informational, whatever its wording', () => {
-  const guest = { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', placedByHa: true, why: 'HA rule' } as const;
+  const guest = { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', placedByHa: true as const, why: 'HA rule' } as const;
   const state = { displacedGuests: [guest], oldQemu: [] };
   assert.deepEqual(listPostRunGuestProblems(state, []), []);
   assert.deepEqual(listPostRunGuestNotices(state), ['vm 102 (db) is on pve3 and not on pve2: HA rule']);
