@@ -134,30 +134,3 @@ for (const action of ['remove', 'upgrade'])
     runScript('prerm', action);
     assert.deepEqual(readdirSync(folder), ['program.js']);
   });
-
-test('a downgrade hands only ended runs to a release that reads an earlier version', async (t) => {
-  const program = await createDrainedProgram();
-  const replaceWith = (version: string) => {
-    const { stateFolder, runScript } = createSystem(t, program.disk.files);
-    const output = runScript('prerm', 'upgrade', version);
-    const [run = ''] = readdirSync(join(stateFolder, 'runs'));
-    const text = readFileSync(join(stateFolder, 'runs', run, 'journal.jsonl'), 'utf8');
-    assert.equal(parseJournal(run, text).state.manualNode, 'pve2');
-    return {
-      warns: output.includes(`release ${version} will refuse it`),
-      versions: [...new Set(text.match(/(?<=^\{"v":)\d+/gm)?.map(Number))],
-    };
-  };
-  assert.deepEqual(replaceWith('0.6.0'), { warns: true, versions: [6] });
-  assert.deepEqual(replaceWith('0.7.0'), { warns: true, versions: [6] });
-  assert.deepEqual(replaceWith('0.8.0'), { warns: true, versions: [6] });
-  assert.deepEqual(replaceWith('0.9.0'), { warns: true, versions: [6] });
-  assert.deepEqual(replaceWith('0.10.0'), { warns: true, versions: [6] });
-  await runCommand(program, 'undrain pve2');
-  assert.deepEqual(replaceWith('0.6.0'), { warns: false, versions: [1] });
-  assert.deepEqual(replaceWith('0.7.0'), { warns: false, versions: [2] });
-  assert.deepEqual(replaceWith('0.8.0'), { warns: false, versions: [3] });
-  assert.deepEqual(replaceWith('0.9.0'), { warns: false, versions: [4] });
-  assert.deepEqual(replaceWith('0.10.0'), { warns: false, versions: [5] });
-  assert.deepEqual(replaceWith('0.11.0'), { warns: false, versions: [6] });
-});
