@@ -57,7 +57,7 @@ async function pauseAtBrokenNode() {
 }
 
 test('a half-upgraded node keeps only its own guest unpatched, and is reminded of weekly', async () => {
-  const { until, listUnfixed, messages, type } = await pauseAtBrokenNode();
+  const { until, listUnfixed, messages, type, program } = await pauseAtBrokenNode();
   const sentCount = messages.length;
   await until(18);
   assert.deepEqual(listUnfixed(), [111]);
@@ -67,13 +67,10 @@ test('a half-upgraded node keeps only its own guest unpatched, and is reminded o
   assert.deepEqual(others, []);
   assert.equal((await type('status')).exit, 4);
   assert.match((await type('plan --schedule nightly')).output, /ct 111 \(shop\).*it waits for the paused run of schedule monthly/);
-  // Simulated days would pass while the command loads these modules.
-  await Promise.all([
-    import('../../../sim/rehearsal/rehearse.ts'),
-    import('../../../sim/rehearsal/fail-option.ts'),
-    import('../../../sim/scenario/yaml/parse-yaml.ts'),
-    import('../../../sim/rehearsal/new-kernel.ts'),
-  ]);
+  // Simulated days would pass while the command waits for its modules, so time stands still until the event loop has delivered them.
+  const modules = ['rehearsal/rehearse', 'rehearsal/fail-option', 'rehearsal/new-kernel', 'scenario/yaml/parse-yaml'];
+  const load = () => Promise.all(modules.map((name) => import(new URL(`../../../sim/${name}.ts`, import.meta.url).href)));
+  for (const seconds of [1, 10, 60]) void program.clock.sleep(seconds * 1000).then(() => program.clock.holdFor(load()));
   const rehearsal = await type('rehearse --schedule nightly');
   assert.equal(rehearsal.exit, 0, rehearsal.output);
   assert.doesNotMatch((await type('updates --refresh')).output, /lists were not refreshed/);
