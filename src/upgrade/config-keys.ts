@@ -37,7 +37,7 @@ function mapEntries(value: unknown, convert: (key: string, item: unknown) => rea
   return parts.every(isYamlMapping) ? toMapping(parts.flatMap(Object.entries).map(([key, item]) => convert(key, item))) : value;
 }
 
-/** `by_tag` and a hook's `tags` took any text. One that no tag can equal must stay a valid selector, so it is written with `+` instead. */
+/** `by_tag` and a hook's `tags` took any text. Characters that no tag can have become `+`, so that the selector is valid. */
 function toTagSelector(tag: string): string {
   const valid = tag.replaceAll(/[^\w.+-]/g, '+').slice(0, 250);
   return `tag:${/^\w/.test(valid) ? '' : '_+'}${valid}`;

@@ -34,7 +34,7 @@ export async function listStateFiles(store: StateStore): Promise<readonly { read
   ];
 }
 
-/** Returns the file in today's format. One that is current or damaged stays as it is. */
+/** Returns the file in today's format. A current or damaged file is returned unchanged. */
 export async function convertStateFile(path: string, text: string | undefined, store: StateStore): Promise<string | undefined> {
   if (path === inventoryPath) return text && (convertInventory(text) ?? text);
   if (path.startsWith(`${changelogCacheFolder}/`)) return text && (convertChangelogCache(text) ?? text);
