@@ -75,7 +75,20 @@ function listSelectors(entries: readonly SelectedValue<unknown>[]): readonly str
   return entries.map(({ selector }) => selector);
 }
 
-const inheritedSettings = ['snapshot', 'backup', 'checks', 'probes', 'update', 'upgrade', 'reboot', 'unlock', 'hold_paths'] as const;
+const inheritedSettings = [
+  'snapshot',
+  'backup',
+  'checks',
+  'probes',
+  'update',
+  'upgrade',
+  'reboot',
+  'unlock',
+  'hold_paths',
+  'applications',
+  'exclude_applications',
+  'application_delay_days',
+] as const;
 
 function resolveSettings({ guests }: GuestsConfig, guest: SelectableGuest): readonly (readonly [string, SelectedSetting<unknown>])[] {
   const entries = Object.values(guests.patch).filter((entry) => typeof entry === 'object');

@@ -82,6 +82,22 @@ export const machineSettingKeys = {
     .describe(
       'Allows restarts after which something must be unlocked. `manual` says that you will do that, and `automatic` that your script does.',
     ),
+  applications: z
+    .enum(['update', 'report', 'ignore'], 'must be update, report or ignore')
+    .optional()
+    .describe(
+      'What happens to the community scripts, Compose projects and Pi-hole that the daily check finds, including later ones. `update` installs new versions, which runs downloaded scripts as root. `report` only shows the versions, and is the default for a guest. `ignore` does not look for them, and is the default for other machines.',
+    ),
+  exclude_applications: z
+    .array(z.string().min(1))
+    .optional()
+    .describe('The applications that are only reported, by the names that `proxroll updates` shows, such as `[immich]`.'),
+  application_delay_days: z
+    .int()
+    .min(0)
+    .max(90)
+    .optional()
+    .describe('How many days a new version of an application waits after it was first seen. System packages do not wait.'),
   update: updateCommandSchema
     .optional()
     .describe(

@@ -14,6 +14,7 @@ import {
   type SeenFix,
   type PendingUpdate,
 } from '../../model/inventory/inventory.ts';
+import { applicationSchema } from '../../model/applications/application.ts';
 import type { WithholdingCause } from '../../model/packages/package-set.ts';
 import { withholdingTexts } from '../../model/rejected-versions/rejection-text.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
@@ -128,6 +129,7 @@ const rowSchema = z.object({
   lastListRefresh: z.object({ atMs: timeMs, error: text.exactOptional() }).exactOptional(),
   lastPatchedAtMs: timeMs.exactOptional(),
   hasUpdateCommand: z.literal(true).exactOptional(),
+  applications: z.array(applicationSchema).exactOptional(),
   drainedSinceMs: z.number().exactOptional(),
   worsening: z
     .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, summary: text })), holdsKernel: z.boolean() })

@@ -2,6 +2,7 @@
  * The inventory records what is pending on every node, guest and machine. It is stored, so that `updates`, `status`, the web UI and the
  * metrics give the same answer without contacting the machines.
  */
+import type { Application } from '../applications/application.ts';
 import type { OutdatedKernelPin } from '../kernels/kernel-pin.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { WithheldUpdate } from '../packages/package-set.ts';
@@ -56,6 +57,8 @@ export interface InventoryRow {
    * True if every run also executes the machine's `update` command. The inventory does not track the application that this command updates.
    */
   readonly hasUpdateCommand?: true;
+  /** It is missing if the machine has none, or if they are ignored. */
+  readonly applications?: readonly Application[];
   readonly cveFixes: readonly CveFix[];
   /** It is missing until the machine has been read. */
   readonly fixHistory?: FixHistory;

@@ -1,0 +1,40 @@
+/** The words for an application that the terminal, the web UI and the notifications share. */
+import type { Application, ApplicationBlocker, ApplicationKind } from './application.ts';
+
+export const applicationKindLabels: Readonly<Record<ApplicationKind, string>> = {
+  'community-script': 'community script',
+  compose: 'Compose project',
+  pihole: 'Pi-hole',
+  command: 'update command',
+};
+
+const blockerLabels: Readonly<Record<ApplicationBlocker['kind'], string>> = {
+  unsupported: 'cannot be updated',
+  refused: 'its updater refuses',
+  failed: 'update failed',
+  'rolled-back': 'update rolled back',
+  delayed: 'update delayed',
+};
+
+export function formatInstalledVersion({ installed }: Pick<Application, 'installed'>): string {
+  return installed ?? 'unknown';
+}
+
+export function formatAvailableVersion({ available }: Pick<Application, 'available'>): string {
+  if (available.state === 'outdated') return available.version;
+  return available.state === 'current' ? 'up to date' : 'unknown';
+}
+
+/** Says what happens to the application next, or why nothing does. It is empty if there is nothing to add to the versions. */
+export function describeApplicationState({ blocker, isManaged, available }: Application): string {
+  if (blocker !== undefined) return `${blockerLabels[blocker.kind]}: ${blocker.reason}`;
+  if (available.state === 'unknown') return `${isManaged ? 'tried weekly' : 'only reported'}: ${available.why}`;
+  if (!isManaged) return 'only reported';
+  return available.state === 'outdated' ? 'the next run updates it' : '';
+}
+
+/** Returns a text such as `sonarr 4.0.1 -> 4.0.2`, with as much of it as is known. */
+export function formatApplicationChange({ name, from, to }: { name: string; from?: string | undefined; to?: string | undefined }): string {
+  if (to === undefined || to === from) return from === undefined ? name : `${name} ${from}`;
+  return `${name} ${from ?? 'unknown'} -> ${to}`;
+}

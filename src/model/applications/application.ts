@@ -1,0 +1,53 @@
+/** An application in a guest or another machine, as the inventory stores it and every view shows it. */
+import { z } from 'zod';
+import { maxReasonLength, toSingleLine } from '../text/untrusted-text.ts';
+
+/** Names, versions and reasons come from guests, so they are sanitized before they can reach a terminal. */
+export const guestTextSchema = z.string().transform((value) => toSingleLine(value, maxReasonLength));
+const text = guestTextSchema;
+const timeMs = z.number().min(0).max(8.64e15);
+
+/** `command` stands for whatever the owner's own `update` command updates. */
+export const applicationKinds = ['community-script', 'compose', 'pihole', 'command'] as const;
+export type ApplicationKind = (typeof applicationKinds)[number];
+
+const availabilitySchema = z.discriminatedUnion('state', [
+  z.object({ state: z.literal('current') }),
+  z.object({ state: z.literal('outdated'), version: text, firstSeenAtMs: timeMs }),
+  z.object({ state: z.literal('unknown'), why: text }),
+]);
+export type Availability = Readonly<z.infer<typeof availabilitySchema>>;
+
+/**
+ * - `unsupported`: proxroll has no way to update it.
+ * - `refused`: its updater keeps declining.
+ * - `failed`: its last update has failed.
+ * - `rolled-back`: a person has undone its last update.
+ * - `delayed`: the new version is younger than `application_delay_days`.
+ */
+export const applicationBlockerKinds = ['unsupported', 'refused', 'failed', 'rolled-back', 'delayed'] as const;
+const blockerSchema = z.object({ kind: z.enum(applicationBlockerKinds), reason: text });
+export type ApplicationBlocker = Readonly<z.infer<typeof blockerSchema>>;
+
+export const applicationChangeSchema = z.object({ atMs: timeMs, from: text.exactOptional(), to: text.exactOptional() });
+
+export const applicationSchema = z.object({
+  kind: z.enum(applicationKinds),
+  name: text,
+  /** False if the configuration has it only reported. */
+  isManaged: z.boolean(),
+  /** It is missing if the version cannot be read. */
+  installed: text.exactOptional(),
+  available: availabilitySchema,
+  /** When `available` was learned. */
+  checkedAtMs: timeMs,
+  /** Why the next run will not update it. */
+  blocker: blockerSchema.exactOptional(),
+  /** The last update by proxroll that changed something. */
+  lastUpdate: applicationChangeSchema.exactOptional(),
+});
+export type Application = Readonly<z.infer<typeof applicationSchema>>;
+
+export function isSameApplication(one: Pick<Application, 'kind' | 'name'>, other: Pick<Application, 'kind' | 'name'>): boolean {
+  return one.kind === other.kind && one.name === other.name;
+}
