@@ -464,6 +464,8 @@ export interface CliActions {
   turnPageOn(): Promise<WebUiStatus>;
   turnPageOff(): Promise<void>;
   saveScheduleSummary(summary: ScheduleSummary): Promise<void>;
+  /** Returns true while the web UI is on, whose timer keeps that summary current. */
+  hasScheduleSummary(): Promise<boolean>;
   /** Sets the text that `systemctl status` shows. Outside a service this does nothing. */
   setServiceStatus(text: string): void;
 }
