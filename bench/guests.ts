@@ -71,7 +71,7 @@ export const guestPatchingBenchmark: Benchmark = {
     let [fromMs, toMs] = [Number.POSITIVE_INFINITY, 0];
     for (const { event, at: atMs } of journal) {
       if (event.type === 'steps.planned' && event.wave.startsWith('turn:')) begins.set(event.wave.slice('turn:'.length), atMs);
-      const beganMs = event.type === 'node.done' ? begins.get(event.node) : undefined;
+      const beganMs = event.type === 'node.done' ? begins.get(event.machine) : undefined;
       if (beganMs === undefined) continue;
       turnsMs += atMs - beganMs;
       [fromMs, toMs] = [Math.min(fromMs, beganMs), Math.max(toMs, atMs)];

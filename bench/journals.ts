@@ -109,7 +109,7 @@ export function buildLargeRunEvents(size: ClusterSize, rounds: number): readonly
         ...(kind === 'drain' ? moves : []),
         { type: 'step.done', step: id, how: 'ran', tookMs: 60_000 },
       ]),
-      { type: 'node.done', node, packages: 5, rebooted: true, left: [] },
+      { type: 'node.done', machine: node, packages: 5, rebooted: true, left: [] },
     ];
   });
   return [{ type: 'plan.made', plan }, ...turns, { type: 'run.finished', patched: [], left: [] }];

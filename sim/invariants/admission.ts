@@ -4,7 +4,14 @@
  */
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { clusterHoldPath, isHoldActive } from '../../src/model/holds-and-freezes/holds-and-freezes.ts';
-import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import {
+  type MachinePlan,
+  type NodePlan,
+  type Plan,
+  listPlannedTurns,
+  findPlannedTurn,
+  getTurnMachine,
+} from '../../src/model/plan/plan.ts';
 import { findUnapprovedChange } from './approved-plan.ts';
 import { findDroppedProtection } from './approved-protections.ts';
 import { findOmittedApprovedVersion } from './approved-versions.ts';
@@ -60,16 +67,16 @@ function findPlanOnDisk(journalText: string): Plan | undefined {
 }
 
 /** Finds a machine or a package that the approved plan lacks. What the run then interrupts is checked in the world. */
-function findUnapprovedWork(approved: Plan, { nodePlans, machines = [] }: Plan, withPackages: boolean): string | undefined {
+function findUnapprovedWork(approved: Plan, plan: Plan, withPackages: boolean): string | undefined {
   const listPackages = ({ set }: NodePlan | MachinePlan) =>
     set === undefined
       ? []
       : [...set.changes.map(({ name, to }) => `${name} ${to}`), ...set.removals.map((name) => `the removal of ${name}`)];
-  for (const turn of [...nodePlans, ...machines]) {
-    const old = [...approved.nodePlans, ...(approved.machines ?? [])].find(({ node }) => node === turn.node);
-    if (old === undefined) return turn.node;
+  for (const turn of listPlannedTurns(plan)) {
+    const old = findPlannedTurn(approved, getTurnMachine(turn));
+    if (old === undefined) return getTurnMachine(turn);
     const extra = withPackages ? listPackages(turn).find((text) => !listPackages(old).includes(text)) : undefined;
-    if (extra !== undefined) return `${extra} on ${turn.node}`;
+    if (extra !== undefined) return `${extra} on ${getTurnMachine(turn)}`;
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 /** Compares what happened in the world with the plan that an operator confirmed or approved, in every window of the run. */
-import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import { type MachinePlan, type NodePlan, type Plan, getTurnMachine } from '../../src/model/plan/plan.ts';
 import { getFaultEffect, type WorldLogEntry } from '../world/events.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import { describeCommand } from './disruptions.ts';
@@ -77,7 +77,7 @@ export function findUnapprovedChange(history: RunHistory): string | undefined {
     if (plans === undefined) continue;
     const nodePlans = plans
       .flatMap(({ nodePlans: nodes, machines = [] }) => [...nodes, ...machines])
-      .filter(({ node }) => node === command.machine);
+      .filter((turn) => getTurnMachine(turn) === command.machine);
     const plansReboot = nodePlans.some(announcesOwnRestart);
     const isAccepted = (phrase: string): boolean => wasAccepted(history, command.atMs, `${command.machine}: `, phrase);
     const isAdded = isAccepted('is patched too');
@@ -104,7 +104,7 @@ function findUnplannedBackup(history: RunHistory, isFreeze: boolean): string | u
     const plans = findBindingPlans(history, atMs);
     if (!wasUp && plans?.some((plan) => isPlannedRollback(plan, vmid, atMs, history) || isRequestedSave(plan, machine)) === true) continue;
     const isPlanned = plans
-      ?.flatMap(({ machines = [] }) => machines.flatMap(({ node, steps }) => (node === machine ? steps : [])))
+      ?.flatMap(({ machines = [] }) => machines.flatMap(({ machine: title, steps }) => (title === machine ? steps : [])))
       .some(({ backup }) => (isFreeze ? backup?.freeze === 'copy' : backup?.storage === storage));
     const phrases = ['is patched too', isFreeze ? 'is frozen' : `is backed up to ${storage}`];
     if (isPlanned === false && !phrases.some((phrase) => wasAccepted(history, atMs, `${machine}: `, phrase)))
@@ -114,7 +114,7 @@ function findUnplannedBackup(history: RunHistory, isFreeze: boolean): string | u
 }
 
 function isRequestedSave({ machines = [] }: Plan, machine: string): boolean {
-  return machines.some(({ node, steps }) => node === machine && steps.some(({ kind }) => kind.endsWith(':save-state')));
+  return machines.some(({ machine: title, steps }) => title === machine && steps.some(({ kind }) => kind.endsWith(':save-state')));
 }
 
 /** Nearly every machine has a `lateRestart`, but its plan mentions that only if it also has `restartCauses`. */
@@ -192,6 +192,8 @@ function isPlannedRollback({ machines = [] }: Plan, vmid: number, atMs: number, 
   const turn = machines.find(({ steps }) => steps.some(({ kind, guest }) => kind.endsWith(':snapshot') && guest?.vmid === vmid));
   return (
     turn !== undefined &&
-    journal.some(({ atMs: plannedMs, event }) => plannedMs <= atMs && event.type === 'steps.planned' && event.wave === `undo:${turn.node}`)
+    journal.some(
+      ({ atMs: plannedMs, event }) => plannedMs <= atMs && event.type === 'steps.planned' && event.wave === `undo:${turn.machine}`,
+    )
   );
 }

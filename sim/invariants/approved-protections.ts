@@ -1,6 +1,6 @@
 /** Checks that a run keeps the snapshots and drains of its approved plan. Only the world's log says whether they happened. */
 import { isShutdownMethod } from '../../src/model/guest-policies/evacuation-method.ts';
-import type { MachinePlan, NodePlan } from '../../src/model/plan/plan.ts';
+import { type MachinePlan, type NodePlan, type PlannedTurn, getTurnMachine } from '../../src/model/plan/plan.ts';
 import type { TimedWorldCommand } from '../world/events.ts';
 import { findBindingPlans, lateArrivalMs, isUnforeseenMove, wasAccepted } from './approved-plan.ts';
 import { readGuestPolicyAt } from './configuration.ts';
@@ -12,7 +12,7 @@ export function findDroppedProtection(history: RunHistory): string | undefined {
     const plans = findBindingPlans(history, command.atMs) ?? [];
     const began = history.journal.filter(({ event, at }) => event.type === 'run.began' && at <= command.at).at(-1);
     if (began === undefined) continue;
-    const isOwn = ({ node }: NodePlan | MachinePlan): boolean => node === command.machine;
+    const isOwn = (turn: PlannedTurn): boolean => getTurnMachine(turn) === command.machine;
     // A plan that was approved during the run is as good as the first one, so a protection is due only if all of them have it.
     const violations = [
       ...plans.flatMap(({ machines = [] }) => machines.filter(isOwn)).map((turn) => findDroppedSnapshot(turn, command, began, history)),

@@ -1,5 +1,5 @@
 /** Checks that a run of the timer installs every approved version that it can, and reports the updates that it leaves. */
-import type { Plan } from '../../src/model/plan/plan.ts';
+import { type Plan, listPlannedTurns, getTurnMachine } from '../../src/model/plan/plan.ts';
 import { resolveUpgrade, type SimPin } from '../packages/resolver.ts';
 import type { SimPendingPackage } from '../packages/apt-state.ts';
 import type { PackageChange } from '../../src/model/packages/package-set.ts';
@@ -22,7 +22,8 @@ export function findOmittedApprovedVersion(history: RunHistory): string | undefi
   for (const [index, { event, patchStates = [] }] of history.journal.entries()) {
     const approved = event.type === 'run.finished' ? findLimitingPlan(history, index) : undefined;
     if (event.type !== 'run.finished' || approved === undefined) continue;
-    for (const { node, set } of [...approved.nodePlans, ...(approved.machines ?? [])]) {
+    for (const turn of listPlannedTurns(approved)) {
+      const [node, set] = [getTurnMachine(turn), turn.set];
       const machine = patchStates.find(({ name }) => name === node);
       if (machine === undefined || !event.patched.includes(node)) continue;
       const omitted = listInstallableAmong(machine, set?.changes ?? []).find(({ from }) => from !== undefined);

@@ -82,7 +82,7 @@ function listChangingTurns(
         changingStep.test(event.step) &&
         !declined.includes(event.step),
     );
-    const end = run.find(({ event }) => (event.type === 'node.done' && event.node === title) || event.type === 'run.abandoned');
+    const end = run.find(({ event }) => (event.type === 'node.done' && event.machine === title) || event.type === 'run.abandoned');
     const first = begun && changes.find(({ at }) => at >= begun.at && at <= (end?.at ?? index));
     const hasFailed = end !== undefined && (end.event.type !== 'node.done' || end.event.failed === true);
     return first === undefined ? [] : { atMs: first.atMs, hasFailed };
@@ -172,11 +172,11 @@ function hasFailedToStartAfterPowerCut({ vmid, up, lock }: SimGuest, facts: RunH
 
 function listStatementsAbout(guest: SimGuest, journal: RunHistory['journal']): string {
   const reports = journal.flatMap(({ event }) => {
-    if (event.type === 'warned') return event.advice === '' ? [] : [{ node: event.subject, left: [event.headline, event.advice] }];
+    if (event.type === 'warned') return event.advice === '' ? [] : [{ machine: event.subject, left: [event.headline, event.advice] }];
     if (event.type === 'run.abandoned') return event.unfinished ?? [];
     return event.type === 'node.done' ? [event] : [];
   });
-  return reports.flatMap(({ node, left }) => (node === formatGuestTitle(guest) ? left : [])).join('\n');
+  return reports.flatMap(({ machine, left }) => (machine === formatGuestTitle(guest) ? left : [])).join('\n');
 }
 
 function findUnexcusedLock({ vmid }: SimGuest, facts: RunHistory['facts'], reportedText: string): string | undefined {

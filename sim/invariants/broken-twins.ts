@@ -8,9 +8,11 @@ export function checkTwinsSpared(history: RunHistory): string | undefined {
   const { journal, world } = history;
   for (const [index, { event }] of journal.entries()) {
     if (event.type !== 'node.done' || event.causes?.[0]?.code !== 'rejoin.deadline' || event.isUpdateBlamed === false) continue;
-    const broken = world.guests.all.find((guest) => formatGuestTitle(guest) === event.node);
+    const broken = world.guests.all.find((guest) => formatGuestTitle(guest) === event.machine);
     const earlier = journal.slice(0, index);
-    const hasFailedBefore = earlier.some((one) => one.event.type === 'node.done' && one.event.node === event.node && one.event.failed);
+    const hasFailedBefore = earlier.some(
+      (one) => one.event.type === 'node.done' && one.event.machine === event.machine && one.event.failed,
+    );
     if (broken === undefined || hasFailedBefore) continue;
     const from = earlier.filter((one) => one.event.type === 'run.began').at(-1)?.at ?? 0;
     const later = journal.slice(index);
@@ -31,7 +33,7 @@ export function checkTwinsSpared(history: RunHistory): string | undefined {
         const isIssued = world.log.commands.some(
           (command) => command.action === action && command.machine === title && command.at >= (start?.at ?? until) && command.at < until,
         );
-        if (isIssued) return `${title} got its ${action} for ${versions.join(', ')}, which had just broken ${event.node}`;
+        if (isIssued) return `${title} got its ${action} for ${versions.join(', ')}, which had just broken ${event.machine}`;
       }
     }
   }

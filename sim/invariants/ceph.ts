@@ -33,7 +33,7 @@ export function checkOutdatedCephReported({ facts, journal, world }: RunHistory)
     if (targets?.nodes.includes(name) === false) continue;
     // The run cannot know about an upgrade that somebody made after the node's turn.
     const turnEnd =
-      journal.find(({ event }) => event.type === 'node.done' && event.node === name) ??
+      journal.find(({ event }) => event.type === 'node.done' && event.machine === name) ??
       journal.find(({ event }) => event.type === 'plan.made');
     if (facts.slice(turnEnd?.at).some(({ event }) => event.type === 'package.changed' && event.node === name)) continue;
     if (finished.patched.includes(name)) return `${name} is reported as patched, but ${formatCephDaemon(daemon)} runs old code`;

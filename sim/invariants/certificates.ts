@@ -23,7 +23,7 @@ export function checkCertificatesIntact({ world, finished, config, journal }: Ru
     ({ event }) =>
       event.type === 'node.done' &&
       (event.failed === true || event.left.some((note) => /\bkeys?\b/.test(String(note)))) &&
-      [...unfinished].some((id) => id.includes(`/${event.node}/`)),
+      [...unfinished].some((id) => id.includes(`/${event.machine}/`)),
   );
   const left = machines.find(({ files }) => [...files.keys()].some((path) => path.includes('.proxroll-')));
   return !finished || isReported || left === undefined ? undefined : `an unused private key was left on ${left.name}`;

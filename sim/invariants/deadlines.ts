@@ -46,12 +46,12 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
     if (openedMs === undefined || planned === undefined) return undefined;
     // Before its second attempt, a reboot waits for the step that starts the OSDs again, which is judged by its own limit.
     const osdStarts = journal.filter(
-      ({ event, atMs: doneMs }) => doneMs <= atMs && event.type === 'step.done' && event.step === `pve/${planned.node}/start-osds`,
+      ({ event, atMs: doneMs }) => doneMs <= atMs && event.type === 'step.done' && event.step === `pve/${planned.machine}/start-osds`,
     );
     // A canary that is locked after its step has started waits for the lock first, and that wait has its own limit too.
     const unlocks = journal.filter(
       ({ event, atMs: clearedMs }) =>
-        clearedMs <= atMs && event.type === 'warned' && event.subject === planned.node && event.takesBack?.includes('a canary') === true,
+        clearedMs <= atMs && event.type === 'warned' && event.subject === planned.machine && event.takesBack?.includes('a canary') === true,
     );
     // The guests that need a storage server are started by one step for each of their nodes.
     const guestStarts = journal.filter(
@@ -66,7 +66,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
         warnedMs >= sinceMs &&
         warnedMs <= atMs &&
         event.type === 'warned' &&
-        event.subject === planned.node &&
+        event.subject === planned.machine &&
         (event.headline.includes('has locked the guest') ||
           (/(refresh|fetch)$/.test(planned.kind) && event.headline.includes('its repositories to answer'))),
     );
@@ -121,19 +121,19 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
       }
       // A machine that was given up on ends its current step.
       case 'node.done': {
-        const what = closeSteps(({ node }) => node === event.node, atMs);
+        const what = closeSteps(({ machine }) => machine === event.machine, atMs);
         if (what !== undefined) return what;
         break;
       }
       // So does a node that the timer skips.
       case 'warned': {
-        const what = closeSteps(({ node }) => event.limit?.nodes.includes(node) === true, atMs);
+        const what = closeSteps(({ machine }) => event.limit?.nodes.includes(machine) === true, atMs);
         if (what !== undefined) return what;
         break;
       }
       // The "after" hooks of a turn run once its last step has ended or failed, and have a timeout of their own.
       case 'hook.started': {
-        const what = event.phase === 'after' ? closeSteps(({ node }) => node === event.subject.turn, atMs) : undefined;
+        const what = event.phase === 'after' ? closeSteps(({ machine }) => machine === event.subject.turn, atMs) : undefined;
         if (what !== undefined) return what;
         break;
       }
@@ -163,7 +163,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
  * @param back A step that reverts changes, for example by starting a guest that was shut down.
  */
 function isRevertedBy(step: Step, back: Step): boolean {
-  if (isMachineStep(back)) return step.node === back.node;
+  if (isMachineStep(back)) return step.machine === back.machine;
   const vmid = isMachineStep(step) ? step.guest?.vmid : undefined;
   return back.kind === 'return' && vmid !== undefined && back.vmids?.includes(vmid) === true;
 }

@@ -47,7 +47,7 @@ function findOverlappingTurns(servers: readonly SimGuest[], { journal }: RunHist
 /** Updates the set of the nodes and machines whose turn has begun and not ended. */
 function trackTurns(inTurn: Set<string>, { event }: TimedJournalEvent): void {
   if (event.type === 'run.began') inTurn.clear();
-  if (event.type === 'node.done') inTurn.delete(event.node);
+  if (event.type === 'node.done') inTurn.delete(event.machine);
   const machine = event.type === 'steps.planned' ? /^(?:before|turn):(.*)$/.exec(event.wave)?.[1] : undefined;
   if (machine !== undefined) inTurn.add(machine);
 }

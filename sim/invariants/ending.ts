@@ -28,7 +28,9 @@ function findUnreportedOutage(
   before: readonly TimedJournalEvent[],
   { left, after }: RunEventPayload<'run.finished'>,
 ): string | undefined {
-  const patched = before.flatMap(({ event }) => (event.type === 'node.done' && (event.packages > 0 || event.rebooted) ? [event.node] : []));
+  const patched = before.flatMap(({ event }) =>
+    event.type === 'node.done' && (event.packages > 0 || event.rebooted) ? [event.machine] : [],
+  );
   const ours = new Set(
     before.flatMap(({ event }) => {
       if (event.type === 'guest.leaving') return [event.vmid];

@@ -20,7 +20,7 @@ function findRepeatedStart({ world, journal, facts }: RunHistory): string | unde
     if (begin === undefined) continue;
     const end = journal
       .slice(journal.indexOf(begin))
-      .find(({ event }) => event.type === 'run.paused' || (event.type === 'node.done' && event.node === title));
+      .find(({ event }) => event.type === 'run.paused' || (event.type === 'node.done' && event.machine === title));
     const events = facts.slice(begin.at, end?.at).map(({ event }) => event);
     const stops = events.filter(
       (event) => event.type === 'guest.stopped' && event.vmid === guest.vmid && ['shutdown', 'rollback', 'ha-stop'].includes(event.cause),

@@ -17,25 +17,25 @@ function listViolations(run: RunHistory['journal'], history: RunHistory): readon
   const { facts, world } = history;
   return run.flatMap(({ event, at: endedAt }) => {
     if (event.type !== 'node.done' || event.rebooted || event.left.length > 0) return [];
-    const { node } = event;
-    const began = run.filter((entry) => entry.event.type === 'steps.planned' && entry.event.wave === `before:${node}`).at(-1);
+    const { machine } = event;
+    const began = run.filter((entry) => entry.event.type === 'steps.planned' && entry.event.wave === `before:${machine}`).at(-1);
     if (began === undefined || getConfigAt(history, began.atMs).drain === 'always') return [];
     const during = facts.slice(began.at, endedAt);
     const changes = during.flatMap(({ event: fact, index }) =>
-      fact.type === 'package.changed' && fact.node === node ? [{ name: fact.name, index }] : [],
+      fact.type === 'package.changed' && fact.node === machine ? [{ name: fact.name, index }] : [],
     );
     const [first] = changes;
     if (first === undefined || !changes.every(({ name }) => haServicePackages.test(name))) return [];
-    if (wasDrainReasonRejected(began, node, changes, endedAt, history)) return [];
+    if (wasDrainReasonRejected(began, machine, changes, endedAt, history)) return [];
     // A boot for another reason, such as a power cut, may have made the planned reboot unnecessary.
-    if (during.some(({ event: fact }) => fact.type === 'node.up' && fact.node === node)) return [];
+    if (during.some(({ event: fact }) => fact.type === 'node.up' && fact.node === machine)) return [];
     return world.log.commands.flatMap((command) => {
       if (command.action !== 'migrate' && command.action !== 'shutdown') return [];
-      const isInDrain = command.node === node && command.wasUp && command.at >= began.at && command.at <= first.index;
+      const isInDrain = command.node === machine && command.wasUp && command.at >= began.at && command.at <= first.index;
       const ha = world.spec.guests?.[command.vmid]?.ha;
       if (!isInDrain || (ha !== undefined && ha.state !== 'ignored')) return [];
       return [
-        `${command.machine} is not under HA, but had to ${command.action === 'migrate' ? 'leave' : 'stop on'} ${node} for ${first.name}`,
+        `${command.machine} is not under HA, but had to ${command.action === 'migrate' ? 'leave' : 'stop on'} ${machine} for ${first.name}`,
       ];
     });
   });

@@ -55,8 +55,8 @@ function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefin
 function findFalseRebootEntry({ facts, journal }: RunHistory): string | undefined {
   for (const { at, event } of journal) {
     if (event.type !== 'node.done' || !event.rebooted || event.stage !== undefined) continue;
-    if (!facts.some((fact) => fact.index < at && fact.event.type === 'node.down' && fact.event.node === event.node))
-      return `${event.node} is journaled as rebooted, but never went down`;
+    if (!facts.some((fact) => fact.index < at && fact.event.type === 'node.down' && fact.event.node === event.machine))
+      return `${event.machine} is journaled as rebooted, but never went down`;
   }
   return undefined;
 }

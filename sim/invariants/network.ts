@@ -38,9 +38,9 @@ export function checkNetworkUpdatesSafe({ facts, journal, world, config }: RunHi
   }
   for (const { event } of journal) {
     if (event.type !== 'node.done' || event.stage !== 'unifi' || (event.failed ?? event.isSkippedForFault) === true) continue;
-    const [mac] = named.find(([, title]) => title === event.node) ?? [];
+    const [mac] = named.find(([, title]) => title === event.machine) ?? [];
     const device = devices.find((device) => device.mac === mac);
-    if (device === undefined || device.starts.length < 2) return `${event.node} is reported as done, but never restarted`;
+    if (device === undefined || device.starts.length < 2) return `${event.machine} is reported as done, but never restarted`;
   }
   return undefined;
 }

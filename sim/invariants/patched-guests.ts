@@ -16,7 +16,7 @@ export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, fin
   for (const guest of world.guests.all) {
     const isNamed = isListedForPatching(guest.vmid, { world, config });
     // The guest's turn is not responsible for later events, such as a power failure of its node.
-    const over = journal.find(({ event }) => event.type === 'node.done' && event.node === formatGuestTitle(guest))?.at ?? facts.length;
+    const over = journal.find(({ event }) => event.type === 'node.done' && event.machine === formatGuestTitle(guest))?.at ?? facts.length;
     const isStartedLater = facts
       .slice(over)
       .some(({ event }) => event.type === 'guest.runs' && event.vmid === guest.vmid && event.how === 'started');

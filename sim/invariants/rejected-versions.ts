@@ -51,7 +51,8 @@ function findInstallation(command: TimedWorldCommand, { facts }: RunHistory): In
 function listRejectionsDespiteSuccess({ command, endIndex }: Installation, history: RunHistory): readonly RejectionSpec[] {
   const { facts, journal } = history;
   const end = journal.find(
-    ({ at, event }) => at >= command.at && (event.type === 'run.began' || (event.type === 'node.done' && event.node === command.machine)),
+    ({ at, event }) =>
+      at >= command.at && (event.type === 'run.began' || (event.type === 'node.done' && event.machine === command.machine)),
   );
   if (end?.event.type !== 'node.done' || end.event.failed === true) return [];
   // An upgrade is verified after its last package, so every rejection before that counts, however recent.

@@ -10,7 +10,7 @@ export function listReportedAsDamaged(journal: RunHistory['journal']): readonly 
 function listDamagedSubjects(event: RunEvent): readonly string[] {
   switch (event.type) {
     case 'node.done':
-      return event.failed === true ? [event.node] : [];
+      return event.failed === true ? [event.machine] : [];
     case 'warned':
       return event.isDoubt === true ? [event.subject] : [];
     case 'run.finished':

@@ -4,6 +4,7 @@ import { formatDuration } from '../../src/model/text/format.ts';
 import { commandLatencyMs, describeCommand, listDisruptions } from './disruptions.ts';
 import type { RunHistory } from './history.ts';
 import { listReturns } from './returns.ts';
+import { listPlannedTurns, getTurnMachine } from '../../src/model/plan/plan.ts';
 
 /** A time span in which the run must not begin a disruption. */
 interface StandingRequest {
@@ -55,11 +56,12 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
   const past = journal.filter(({ atMs }) => atMs <= fromMs + commandLatencyMs).map(({ event }) => event);
   // A machine that a revision has dropped from the plan is not left undone by the cancellation.
   const plan = journal.flatMap(({ event }) => (event.type === 'plan.made' || event.type === 'plan.revised' ? [event.plan] : [])).at(-1);
-  for (const { node: name, steps, set } of [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])]) {
+  for (const turn of listPlannedTurns(plan)) {
+    const [name, { steps, set }] = [getTurnMachine(turn), turn];
     const machine = world.findNode(name) ?? world.findMachine(name);
     // A machine whose turn had already failed would not have been patched without the cancellation either.
     const hadFailed = journal.some(({ atMs, event }) => atMs <= fromMs && event.type === 'steps.planned' && event.wave === `undo:${name}`);
-    const isOver = hadFailed || past.some((event) => event.type === 'node.done' && event.node === name);
+    const isOver = hadFailed || past.some((event) => event.type === 'node.done' && event.machine === name);
     if (machine === undefined || isOver) continue;
     const received = (action: string): boolean =>
       world.log.commands.some((command) => command.machine === name && command.action === action);

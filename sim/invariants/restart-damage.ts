@@ -19,7 +19,7 @@ export function checkRestartDamageReported(history: RunHistory): string | undefi
   if (misplaced !== undefined) return misplaced;
   const end = run.find(({ event }) => event.type === 'run.finished');
   if (end?.event.type !== 'run.finished') return undefined;
-  const failed = run.flatMap(({ event }) => (event.type === 'node.done' && event.failed === true ? [event.node] : []));
+  const failed = run.flatMap(({ event }) => (event.type === 'node.done' && event.failed === true ? [event.machine] : []));
   const reported = [...failed, ...(end.event.unhealthy ?? []).map(({ subject }) => subject)];
   const stopsByOperator = findStopsByOperator(history);
   for (const guest of world.guests.all) {
@@ -41,11 +41,11 @@ function findMisplacedPause(events: readonly RunEvent[]): string | undefined {
   const ended = new Set<string | undefined>();
   for (const event of events) {
     if (event.type === 'plan.made') planned = event.plan.nodePlans.map(({ node }) => node);
-    if (event.type === 'node.done') ended.add(event.node);
+    if (event.type === 'node.done') ended.add(event.machine);
     if (event.type === 'step.done') ended.add(/^pve\/([^/]+)\/return$/.exec(event.step)?.[1]);
     const remaining = planned.filter((node) => !ended.has(node));
     if (event.type === 'node.done' && event.unrecoveredGuests !== undefined && remaining.length > 0)
-      return `the run went on to ${remaining.join(', ')} although a guest had not recovered on ${event.node}`;
+      return `the run went on to ${remaining.join(', ')} although a guest had not recovered on ${event.machine}`;
     if (event.type === 'run.paused' && event.code === 'guest.unresponsive' && remaining.length === 0)
       return 'the run paused for a guest although no turn of a node remained';
   }

@@ -94,7 +94,7 @@ function listStandingFailures(
     return last?.type === 'run.paused' && last.code === 'return.failed';
   };
   const from = resumes.filter(wasAnnounced).at(-1)?.at ?? began.at;
-  const until = Math.min(at, run.find(({ event }) => event.type === 'node.done' && event.node === node)?.at ?? at);
+  const until = Math.min(at, run.find(({ event }) => event.type === 'node.done' && event.machine === node)?.at ?? at);
   // "Start at boot" after a power cut is no attempt of the run to bring a guest back.
   const isAutostart = (vmid: number, index: number): boolean => {
     const cut = facts

@@ -139,11 +139,11 @@ function continuesPausedPlan(run: string, journal: Run): boolean {
       other === journal[approved]?.run &&
       event.type === 'node.done' &&
       (event.packages > 0 || event.rebooted || event.ranUpdateCommand === true)
-        ? event.node
+        ? event.machine
         : [],
     );
   const plans = journal.flatMap((entry) => (entry.run === run && entry.event.type === 'plan.made' ? entry.event.plan : []));
-  return plans.every(({ nodePlans, machines = [] }) => nodePlans.length === 0 && machines.every(({ node }) => !done.includes(node)));
+  return plans.every(({ nodePlans, machines = [] }) => nodePlans.length === 0 && machines.every(({ machine }) => !done.includes(machine)));
 }
 
 /** A run leaves work if it was refused or postponed, has skipped a node or approved work for an obstacle, or has met an outage. */

@@ -14,19 +14,21 @@ export function checkSnapshotLeftoversReported({ world, journal, config }: RunHi
   if (last?.type !== 'run.finished' && last?.type !== 'run.abandoned') return undefined;
   const names = events.flatMap((event) => (event.type === 'run.began' ? [`proxroll-${event.run}`] : []));
   const awaitsRestart = (title: string): boolean =>
-    events.some((event) => event.type === 'node.done' && event.node === title && event.left.join().includes('a restart is due'));
+    events.some((event) => event.type === 'node.done' && event.machine === title && event.left.join().includes('a restart is due'));
   const reports = events.flatMap((event) => {
-    if (event.type === 'warned') return event.advice === '' ? [] : [{ node: event.subject, left: [event.headline, event.advice] }];
+    if (event.type === 'warned') return event.advice === '' ? [] : [{ machine: event.subject, left: [event.headline, event.advice] }];
     if (event.type === 'copy.checked' && event.copy.retention?.reason === 'verified-update')
-      return config.keep_snapshot_days > 0 || awaitsRestart(event.subject) ? [{ node: event.subject, left: [event.copy.name ?? ''] }] : [];
+      return config.keep_snapshot_days > 0 || awaitsRestart(event.subject)
+        ? [{ machine: event.subject, left: [event.copy.name ?? ''] }]
+        : [];
     if (event.type === 'copy.checked' && event.copy.zfs !== undefined)
-      return [{ node: event.subject, left: [event.copy.zfs.parts[0].from] }];
+      return [{ machine: event.subject, left: [event.copy.zfs.parts[0].from] }];
     if (event.type === 'run.abandoned') return event.unfinished ?? [];
     return event.type === 'node.done' ? [event] : [];
   });
   for (const guest of world.guests.all) {
     const title = formatGuestTitle(guest);
-    const reported = reports.flatMap(({ node, left }) => (node === title || node === guest.spec.name ? left : [])).join('\n');
+    const reported = reports.flatMap(({ machine, left }) => (machine === title || machine === guest.spec.name ? left : [])).join('\n');
     // The next run repeats a deletion that Proxmox VE has refused, as long as the snapshot is intact.
     const isPostponed = (name: string): boolean => guest.refusedDeletions.has(name) && !guest.incomplete.has(name);
     const kept = names

@@ -14,7 +14,7 @@ import { listNodeConnectionsThroughGuest } from '../../src/gates/disruption/rout
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
 import { getPackageSpec } from '../../src/model/packages/package-set.ts';
-import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import { type Plan, listPlannedTurns, type PlannedTurn, getTurnMachine } from '../../src/model/plan/plan.ts';
 import { describeProtection } from '../../src/model/plan/protection.ts';
 import { getFastRebootMethod } from '../../src/model/plan/step.ts';
 import { valueOrDefault } from '../../src/model/query-result.ts';
@@ -62,23 +62,24 @@ function listDependencies(cluster: ClusterState): readonly string[] {
 }
 
 function listPlanStatements({ nodePlans, machines = [], skippedMachines }: Plan): readonly string[] {
-  const listOrder = (what: string, turns: readonly { readonly node: string }[]): readonly string[] =>
-    turns.length === 0 ? [] : [`the order of the ${what} is ${turns.map(({ node }) => node).join(', ')}`];
+  const listOrder = (what: string, turns: readonly PlannedTurn[]): readonly string[] =>
+    turns.length === 0 ? [] : [`the order of the ${what} is ${turns.map(getTurnMachine).join(', ')}`];
   return [
     ...listOrder('nodes', nodePlans),
     ...listOrder('other machines', machines),
-    ...[...nodePlans, ...machines].flatMap(listTurnStatements),
+    ...listPlannedTurns({ machines, nodePlans }).flatMap(listTurnStatements),
     ...nodePlans.flatMap(({ node, guests, out = [] }) => [
       ...guests.map(({ title, method }) => `${title} leaves ${node} by the method ${method}`),
       ...out.map(({ title, from, to }) => `${title} moves from ${from} to ${to} for ${node}`),
     ]),
-    ...machines.flatMap(({ node, beforeNodes }) => (beforeNodes === true ? [`${node} is patched before the nodes`] : [])),
-    ...machines.flatMap((turn) => describeProtection(turn).map((text) => `${turn.node}: ${text}`)),
+    ...machines.flatMap(({ machine, beforeNodes }) => (beforeNodes === true ? [`${machine} is patched before the nodes`] : [])),
+    ...machines.flatMap((turn) => describeProtection(turn).map((text) => `${turn.machine}: ${text}`)),
     ...skippedMachines.map(({ subject }) => `${subject} is skipped`),
   ];
 }
 
-function listTurnStatements({ node, steps, set, disrupts = [] }: NodePlan | MachinePlan): readonly string[] {
+function listTurnStatements(turn: PlannedTurn): readonly string[] {
+  const [node, { steps, set, disrupts = [] }] = [getTurnMachine(turn), turn];
   const kinds = steps.map((step) => [step.kind, getFastRebootMethod(step) ?? []].flat().join(' '));
   return [
     `the steps of ${node} are ${kinds.join(', ')}`,

@@ -7,7 +7,7 @@ import { configSchema, type Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../src/model/run/finding.ts';
-import type { Plan } from '../../src/model/plan/plan.ts';
+import { type Plan, listPlannedTurns } from '../../src/model/plan/plan.ts';
 import type {
   AssumedSpeeds,
   RehearsalOutcome,
@@ -129,8 +129,8 @@ const assumptionsByStage: Readonly<Record<string, string>> = {
   certificates: 'why a certificate is due; it is simulated as expiring within a day',
 };
 
-function namesCves({ nodePlans, machines = [] }: Plan): boolean {
-  return [...nodePlans, ...machines].some(({ set }) => set?.changes.some((change) => change.namesCves === true) === true);
+function namesCves(plan: Plan): boolean {
+  return listPlannedTurns(plan).some(({ set }) => set?.changes.some((change) => change.namesCves === true) === true);
 }
 
 function listAssumptionsAboutMachines({ machines = [] }: Plan): readonly string[] {
@@ -224,9 +224,9 @@ function createProgressTracker({ nodePlans }: Plan): (event: RunEvent) => Rehear
   let [before, moved] = [0, 0];
   return (event) => {
     if (event.type === 'guest.arrived') moved++;
-    if (event.type === 'node.done' && !done.has(event.node)) {
-      done.add(event.node);
-      before += workByNode.get(event.node) ?? 0;
+    if (event.type === 'node.done' && !done.has(event.machine)) {
+      done.add(event.machine);
+      before += workByNode.get(event.machine) ?? 0;
       moved = 0;
     }
     return { of: 'nodes', done: done.size, all: nodePlans.length, share: work === 0 ? 1 : Math.min(1, (before + moved) / work) };

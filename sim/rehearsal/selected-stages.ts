@@ -22,7 +22,7 @@ function limitStage(stage: MachinePatchStage, { patched, skipped }: StageSelecti
     plan: async (runtime, cluster) => {
       const { machines, skippedMachines } = await stage.plan(runtime, cluster);
       return {
-        machines: patched.flatMap((name) => machines.filter(({ node }) => node === name)),
+        machines: patched.flatMap((name) => machines.filter(({ machine }) => machine === name)),
         skippedMachines: [...skipped, ...skippedMachines.filter(({ subject }) => patched.includes(subject))],
       };
     },

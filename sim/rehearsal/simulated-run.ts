@@ -243,14 +243,14 @@ function measureRebootMargin(event: RunEvent, state: RunState, world: World): Cl
   if (event.type !== 'step.started') return undefined;
   const step = state.steps.get(event.step)?.step;
   if (step?.kind !== 'reboot') return undefined;
-  const leaving = world.node(step.node);
+  const leaving = world.node(step.machine);
   const { total, needed } = world.corosync.partition;
   const tightest = world.nodes
     .filter((node) => node !== leaving && node.alive && node.joined)
     .map((node) => ({ node: node.name, freeBytes: node.memoryBytes - getUsedMemoryBytes(world, node) }))
     .sort((a, b) => a.freeBytes - b.freeBytes)[0];
   return {
-    node: step.node,
+    node: step.machine,
     atMs: world.timers.now() - state.beganAtMs,
     ...(world.clustered ? { votes: { left: total - (leaving.joined ? leaving.votes : 0), needed } } : {}),
     ...(tightest === undefined ? {} : { memory: tightest }),
@@ -258,13 +258,13 @@ function measureRebootMargin(event: RunEvent, state: RunState, world: World): Cl
 }
 
 function listTurns(state: RunState): readonly SimulatedNodePatchTiming[] {
-  const nodes = state.nodesDone.filter(({ node }) => state.plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true);
-  return nodes.flatMap(({ node, atMs }) => {
+  const nodes = state.nodesDone.filter(({ machine }) => state.plan?.nodePlans.some((nodePlan) => nodePlan.node === machine) === true);
+  return nodes.flatMap(({ machine, atMs }) => {
     const began = [...state.steps.values()].flatMap((step) =>
-      step.step.node === node && step.status !== 'waiting' && !sharedStepKinds.includes(step.step.kind) ? [step.startedAtMs] : [],
+      step.step.machine === machine && step.status !== 'waiting' && !sharedStepKinds.includes(step.step.kind) ? [step.startedAtMs] : [],
     );
     const beganAtMs = Math.min(...began);
-    return began.length === 0 ? [] : [{ node, beganMs: beganAtMs - state.beganAtMs, tookMs: atMs - beganAtMs }];
+    return began.length === 0 ? [] : [{ machine, beganMs: beganAtMs - state.beganAtMs, tookMs: atMs - beganAtMs }];
   });
 }
 

@@ -27,14 +27,14 @@ export type MachineConfig = MachineEntry & Pick<MachineSettings, 'snapshot'>;
  * under `machines` in the configuration.
  */
 export interface MachineId {
-  readonly node: string;
+  readonly machine: string;
   readonly guest?: { readonly kind: GuestKind; readonly vmid: number };
 }
 
 /** A machine with everything that selects its settings. A VMID is not enough for a guest, so neither is a step or a `MachineId`. */
 export type SelectableMachine =
-  | { readonly kind: 'host'; readonly node: string }
-  | { readonly kind: 'guest'; readonly node: string; readonly guest: SelectableGuest };
+  | { readonly kind: 'host'; readonly machine: string }
+  | { readonly kind: 'guest'; readonly machine: string; readonly guest: SelectableGuest };
 
 type GuestsAndMachinesConfig = Pick<RunConfig, 'guests' | 'machines' | 'spec'>;
 
@@ -65,9 +65,9 @@ export function isGuestConfiguredForPatching(config: GuestsAndMachinesConfig, gu
   return (findGuestConfigByVmid(config, guest.vmid)?.name ?? guest.name) === guest.name;
 }
 
-export function findMachineConfig(config: Pick<RunConfig, 'machines'>, { node, guest }: MachineId): MachineConfig | undefined {
+export function findMachineConfig(config: Pick<RunConfig, 'machines'>, { machine, guest }: MachineId): MachineConfig | undefined {
   return guest === undefined
-    ? listConfiguredMachines(config).find(([name]) => name === node)?.[1]
+    ? listConfiguredMachines(config).find(([name]) => name === machine)?.[1]
     : findMachineConfigByVmid(config, guest.vmid)?.[1];
 }
 
@@ -134,10 +134,10 @@ export function listSshMachines(config: GuestsAndMachinesConfig): readonly SshMa
     const entry = findGuestConfigByVmid(config, Number(id));
     return entry === undefined
       ? []
-      : [{ id, name: entry.name, ...getMachineSshTarget(config, { node: id, guest: { kind, vmid: Number(id) } }) }];
+      : [{ id, name: entry.name, ...getMachineSshTarget(config, { machine: id, guest: { kind, vmid: Number(id) } }) }];
   });
   const others = listConfiguredMachines(config).map(([name, { vmid }]) => {
-    return { id: name, name, ...getMachineSshTarget(config, { node: name, ...(vmid === undefined ? {} : { guest: { kind, vmid } }) }) };
+    return { id: name, name, ...getMachineSshTarget(config, { machine: name, ...(vmid === undefined ? {} : { guest: { kind, vmid } }) }) };
   });
   return [...guests, ...others].flatMap(({ ssh, ...machine }) => (ssh === undefined ? [] : [{ ...machine, ...ssh }]));
 }

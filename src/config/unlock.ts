@@ -18,7 +18,7 @@ export function getNodeUnlockSetting({ nodes }: RunConfig, node: string): Unlock
 export function getMachineUnlockSetting(config: RunConfig, machine: SelectableMachine): UnlockSetting {
   return {
     value: getMachineSettings(config, machine).unlock,
-    consent: machine.kind === 'host' ? `machines.${machine.node}.unlock: manual` : formatGuestConsent(config, machine.guest),
+    consent: machine.kind === 'host' ? `machines.${machine.machine}.unlock: manual` : formatGuestConsent(config, machine.guest),
     replacesEntry: machine.kind === 'guest' && typeof config.guests.patch[machine.guest.vmid] === 'string',
   };
 }

@@ -5,7 +5,7 @@ import type { Ports } from '../ports/ports.ts';
 import { addDrainToRow } from './drained-node.ts';
 import { updateStoredInventory } from './save.ts';
 import { listPackageListRefreshes } from './refresh.ts';
-import { isSkippedAsUpToDate } from '../model/plan/plan.ts';
+import { isSkippedAsUpToDate, listPlannedMachines } from '../model/plan/plan.ts';
 
 /** `proxroll.service` deletes this file when it ends, and then starts `proxroll-inventory.service`. */
 export const inventoryDueMarkerPath = 'inventory-due';
@@ -32,7 +32,7 @@ export function listAffectedMachines(run: RunState): readonly string[] {
   const { plan } = run;
   const upToDate = new Set(plan?.skippedMachines.filter(isSkippedAsUpToDate).map(({ subject }) => subject));
   const refreshed = [...listPackageListRefreshes(run)].filter(([machine, { error }]) => error !== undefined || !upToDate.has(machine));
-  return [...refreshed.map(([machine]) => machine), ...[...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])].map(({ node }) => node)];
+  return [...refreshed.map(([machine]) => machine), ...listPlannedMachines(plan)];
 }
 
 function markAffectedMachines(inventory: Inventory, run: RunState, nowMs: number): Inventory {

@@ -32,6 +32,7 @@ import { addWorseningToRow } from './worsened-nodes.ts';
 import { readPatchHistory } from '../stages/os-patching/inspection/withhold-updates.ts';
 import { listNodeVerdicts } from '../gates/node-health/open-damage.ts';
 import { findMachineRecord } from '../model/records/machine-record.ts';
+import { findPlannedTurn } from '../model/plan/plan.ts';
 
 export interface InventoryRefreshOptions {
   /** If true, package lists are refreshed first. Otherwise nothing is changed on any machine, and no repository is contacted. */
@@ -129,7 +130,7 @@ export async function collectInventory(
 }
 
 function findReinstalls(previous: InventoryRow, { plan, beganAtMs }: RunState, nowMs: number): InventoryRow['reinstalls'] {
-  const turn = [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])].find(({ node }) => node === previous.title);
+  const turn = findPlannedTurn(plan, previous.title);
   return followReinstalls(previous, { beganAtMs, changes: turn?.set?.changes ?? [] }, nowMs);
 }
 
@@ -177,14 +178,14 @@ export function listPackageListRefreshes(run: RunState | undefined): ReadonlyMap
   if (run === undefined) return attempts;
   for (const { machine, atMs } of run.refreshed ?? []) attempts.set(machine, { atMs });
   const error = `the refresh during run ${run.run} did not succeed`;
-  for (const { id, kind, node } of run.waves.flatMap(({ steps }) => steps)) {
+  for (const { id, kind, machine } of run.waves.flatMap(({ steps }) => steps)) {
     if (!hasStepRole({ kind }, 'refresh')) continue;
     const state = run.steps.get(id);
     // A refresh has a detail only if it went on without a repository.
-    if (state?.status === 'done') attempts.set(node, { atMs: state.endedAtMs, ...omitUndefined({ error: state.detail }) });
-    else if (state?.status === 'in-flight') attempts.set(node, { atMs: state.startedAtMs, error });
+    if (state?.status === 'done') attempts.set(machine, { atMs: state.endedAtMs, ...omitUndefined({ error: state.detail }) });
+    else if (state?.status === 'in-flight') attempts.set(machine, { atMs: state.startedAtMs, error });
     // If the run has no record of the refresh step, the refresh failed: a machine's unfinished steps are removed when the machine fails.
-    else if (state === undefined) attempts.set(node, { atMs: run.lastAtMs, error });
+    else if (state === undefined) attempts.set(machine, { atMs: run.lastAtMs, error });
   }
   return attempts;
 }

@@ -28,7 +28,7 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
     ...plan.skippedMachines.filter(isSkippedAsUpToDate).map(({ subject }) => subject),
     ...(plan.machines ?? [])
       .filter((machine) => machine.set === undefined && findPlannedUpdateCommand(machine) && !isCommandOnlyPlan(machine))
-      .map(({ node }) => node),
+      .map(({ machine }) => machine),
   ]);
   if (withoutUpdates.size === 0) return planned;
   // A failed refresh also updates apt's time stamp, so only the inventory knows that it failed.

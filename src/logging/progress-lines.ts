@@ -35,7 +35,7 @@ function rewordEvent(event: RunEvent, state: RunState): string | undefined {
     case 'steps.planned':
       return event.failed && punctuate(event.failed.why);
     case 'node.done':
-      return event.left.length === 0 ? undefined : `${event.node}: ${formatBriefTurnResult(event, state)}`;
+      return event.left.length === 0 ? undefined : `${event.machine}: ${formatBriefTurnResult(event, state)}`;
     case 'warned':
       return describeWarning(event, state);
     case 'run.paused':

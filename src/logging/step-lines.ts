@@ -30,7 +30,7 @@ export function describeStepEvent(event: StepEvent, state: RunState): string {
 function describeSnapshotKeeping(event: StepEvent, step: Step | undefined, state: RunState): string | undefined {
   if (step === undefined || getStepKindWithoutStage(step.kind) !== 'drop-snapshot') return undefined;
   if (event.type === 'step.done' && event.detail !== undefined) return `its snapshot stays (${event.detail})`;
-  const days = findSnapshotKeeping(state.plan?.machines?.find(({ node }) => node === step.node) ?? { steps: [] })?.days ?? 0;
+  const days = findSnapshotKeeping(state.plan?.machines?.find(({ machine }) => machine === step.machine) ?? { steps: [] })?.days ?? 0;
   return event.type === 'step.started' && days > 0 ? event.why : undefined;
 }
 

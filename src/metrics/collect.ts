@@ -281,7 +281,7 @@ function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptProgressM
   return [...steps.values()].flatMap(({ step, status }) => {
     const progress = doing[step.id];
     if (status !== 'in-flight' || progress === undefined || !aptProgressActions.includes(progress.action)) return [];
-    return [{ ...progress, machine: step.node, stage: isMachineStep(step) ? getStepStageName(step) : 'pve' }];
+    return [{ ...progress, machine: step.machine, stage: isMachineStep(step) ? getStepStageName(step) : 'pve' }];
   });
 }
 

@@ -177,7 +177,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
     onEvent: ({ event }, state) => {
       lastRun = state;
       const step = event.type === 'step.done' ? state.steps.get(event.step)?.step : undefined;
-      if (step?.kind === 'fetch') recordOldestFix(step.node, state);
+      if (step?.kind === 'fetch') recordOldestFix(step.machine, state);
       if (event.type === 'step.started') void pollAptProgress();
       if (!updatingEvents.includes(event.type)) return;
       enqueueUpdate((history) => {

@@ -21,6 +21,6 @@ function explainOmission({ subject, hasEnded }: Alert, { plan, trigger }: RunSta
   if (skip !== undefined) return skip.isExpected === true && !isSkippedAsUpToDate(skip) ? skip.why : undefined;
   const vmid = parseGuestTitle(subject)?.vmid;
   if (vmid === undefined || trigger !== 'timer') return undefined;
-  const titles = [...(plan.machines ?? []).map(({ node }) => node), ...plan.skippedMachines.map((other) => other.subject)];
+  const titles = [...(plan.machines ?? []).map(({ machine }) => machine), ...plan.skippedMachines.map((other) => other.subject)];
   return titles.some((title) => parseGuestTitle(title)?.vmid === vmid) ? undefined : 'its schedule no longer selects it';
 }

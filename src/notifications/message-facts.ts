@@ -41,7 +41,7 @@ export function listMachineResultNotificationFacts(state: RunState): readonly Na
 }
 
 function toMachineFact(row: MachineStatusRow, state: RunState): NameValuePair {
-  return [row.node, formatMachineResult(getMachineResult(row, state), row.tookMs)];
+  return [row.machine, formatMachineResult(getMachineResult(row, state), row.tookMs)];
 }
 
 export function listTemporaryChangeNotificationFacts(state: RunState): readonly NameValuePair[] {

@@ -20,17 +20,17 @@ type Announcement = RunEventPayload<'reboot.announced'>;
  * @param early - Has the facts that the journal lacks if the guests have not stopped yet.
  */
 export function buildRebootNotification(state: RunState, step: RebootStep, atMs: number, early?: Announcement): NotificationMessage {
-  const affected = listAffectedGuests(state, step.node, early?.stopping ?? []);
+  const affected = listAffectedGuests(state, step.machine, early?.stopping ?? []);
   const condition = early?.condition ?? getRecordedCondition(state, step);
   const details = [...listVersionFacts(state, step, condition), ...listHealthFacts(condition)];
-  const { set, text } = getInstalledPackages(state, step.node);
+  const { set, text } = getInstalledPackages(state, step.machine);
   return {
     ...getNotificationRunFields(state, atMs),
     kind: 'reboot',
     severity: 'info',
-    ...(step.node === state.node ? { isOwnReboot: true } : {}),
-    outcome: `${step.node} is about to reboot${step.by === undefined ? '' : `, as a ${fastRebootLabels[step.by]}`}`,
-    text: step.node === state.node ? 'proxroll runs on this node and will resume automatically after the reboot.' : '',
+    ...(step.machine === state.node ? { isOwnReboot: true } : {}),
+    outcome: `${step.machine} is about to reboot${step.by === undefined ? '' : `, as a ${fastRebootLabels[step.by]}`}`,
+    text: step.machine === state.node ? 'proxroll runs on this node and will resume automatically after the reboot.' : '',
     facts: toNotificationFacts(
       ['why', step.why],
       ...details,
@@ -50,7 +50,7 @@ function getRecordedCondition(state: RunState, { id }: RebootStep): Partial<PreR
 
 function listVersionFacts(
   state: RunState,
-  { node, expectedKernel }: RebootStep,
+  { machine: node, expectedKernel }: RebootStep,
   { release }: Partial<PreRebootSummary>,
 ): readonly NameValuePair[] {
   // The new versions are known only after the upgrade. The reason for the reboot names the expected kernel.
@@ -118,7 +118,7 @@ function listAffectedGuests(state: RunState, node: string, stopping: Announcemen
 
 function describeReboot(
   state: RunState,
-  { node, why }: RebootStep,
+  { machine: node, why }: RebootStep,
   affected: readonly AffectedGuest[],
   { pools = 'none' }: Partial<PreRebootSummary>,
 ): readonly Paragraph[] {

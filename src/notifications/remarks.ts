@@ -33,7 +33,7 @@ export function listRemarks(state: RunState): readonly Remark[] {
       .map(({ subject, why }) => ({ subject, topic: 'skipped', text: why })),
     ...state.nodesDone.flatMap((turn) => {
       const topic = hasTurnFailed(turn) ? 'failed' : wasTurnSkipped(turn, state) ? 'skipped' : waitingWorkTopic;
-      return listRemainingMachineWork(turn).map((text) => ({ subject: turn.node, topic, text: String(text) }));
+      return listRemainingMachineWork(turn).map((text) => ({ subject: turn.machine, topic, text: String(text) }));
     }),
     ...listFinalCheckRemarks(state),
     ...listWarningRemarks(state),
@@ -42,7 +42,7 @@ export function listRemarks(state: RunState): readonly Remark[] {
 
 /** Returns true if the run shows that no restart or other work waits on the machine. */
 export function isWaitingWorkDone(machine: string, state: RunState): boolean {
-  const turn = state.nodesDone.find(({ node }) => node === machine);
+  const turn = state.nodesDone.find(({ machine: title }) => title === machine);
   if (turn !== undefined) return listRemainingMachineWork(turn).length === 0;
   const skipped = listSkippedMachines(state).find(({ subject }) => subject === machine);
   if (skipped !== undefined) return isSkippedAsUpToDate(skipped);
@@ -79,7 +79,7 @@ function listWarningRemarks(state: RunState): readonly Remark[] {
 /** A completed upgrade is never repeated, so its warnings, such as a kept configuration file, are new each time. */
 function identifyStepAt(atMs: number, machine: string, { steps, droppedSteps, run }: RunState): string {
   const last = [...steps.values(), ...droppedSteps]
-    .flatMap((known) => (known.step.node === machine && known.status !== 'waiting' && known.startedAtMs < atMs ? known : []))
+    .flatMap((known) => (known.step.machine === machine && known.status !== 'waiting' && known.startedAtMs < atMs ? known : []))
     .sort((a, b) => a.startedAtMs - b.startedAtMs)
     .at(-1);
   if (last?.status === 'done' && getStepKindWithoutStage(last.step.kind) === 'upgrade') return run;

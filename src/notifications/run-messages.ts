@@ -8,7 +8,7 @@ import { countSecurityUpdates } from '../model/packages/package-set.ts';
 import { describePauseWaitCondition, getPauseCodeProperties, type PauseCode, type Postponement } from '../model/run/pause.ts';
 import { formatCephDaemons } from '../model/cluster/ceph.ts';
 import { listPlannedCephRestarts } from '../model/plan/step.ts';
-import { isEmptyPlan } from '../model/plan/plan.ts';
+import { isEmptyPlan, listPlannedTurns } from '../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../model/time/active-duration.ts';
 import { isMachineStep, getStepKindWithoutStage } from '../model/plan/step.ts';
 import { findUpcomingReboot, type RunState } from '../engine/journal/run-state.ts';
@@ -264,7 +264,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
       ),
     ];
   });
-  const order = [...nodes, ...machines.map(({ node, plannedWork }): NameValuePair => [node, plannedWork.join('; ')])];
+  const order = [...nodes, ...machines.map(({ machine, plannedWork }): NameValuePair => [machine, plannedWork.join('; ')])];
   const rolledBack = state.rollback?.node ?? state.guestRollback?.title;
   const reason = state.reason ?? state.approval?.reason;
   const reasons: readonly NameValuePair[] = reason === undefined ? [] : [['reason', reason]];
@@ -272,7 +272,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     ...getNotificationRunFields(state, atMs),
     kind: 'started',
     severity: 'info',
-    outcome: `started: ${rolledBack === undefined ? formatMachineCounts([...nodePlans, ...machines]) : `rollback of ${rolledBack}`}`,
+    outcome: `started: ${rolledBack === undefined ? formatMachineCounts(listPlannedTurns(state.plan)) : `rollback of ${rolledBack}`}`,
     text: '',
     facts: toNotificationFacts(
       ...reasons,
@@ -282,7 +282,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     plain: [
       buildParagraph(
         'success',
-        `${rolledBack === undefined ? `Work on ${formatMachineCounts([...nodePlans, ...machines])}` : `The rollback of ${getShortName(rolledBack)}`} has started`,
+        `${rolledBack === undefined ? `Work on ${formatMachineCounts(listPlannedTurns(state.plan))}` : `The rollback of ${getShortName(rolledBack)}`} has started`,
         [reason === undefined ? '' : `the reason is "${reason}"`],
       ),
       ...describeMachines(
@@ -302,16 +302,16 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
 
 function buildRestartMessage(state: RunState, id: string, atMs: number): NotificationMessage | undefined {
   const step = state.steps.get(id)?.step;
-  if (step?.kind === 'reboot') return state.announcedReboot === step.node ? undefined : buildRebootNotification(state, step, atMs);
+  if (step?.kind === 'reboot') return state.announcedReboot === step.machine ? undefined : buildRebootNotification(state, step, atMs);
   if (step === undefined || !isMachineStep(step) || step.device?.isWayOut !== true || getStepKindWithoutStage(step.kind) !== 'restart')
     return undefined;
   return {
     ...getNotificationRunFields(state, atMs),
     kind: 'reboot',
     severity: 'info',
-    outcome: `${step.node} is about to restart`,
+    outcome: `${step.machine} is about to restart`,
     plain: [
-      buildParagraph('important', `${step.node} is about to restart`, [
+      buildParagraph('important', `${step.machine} is about to restart`, [
         'the internet connection will be down for a few minutes',
         'the run continues by itself',
       ]),
@@ -351,7 +351,7 @@ function listRemarkFacts(after: PostRunGuestCheck | undefined): readonly NameVal
 
 /** Lists the remaining work for a notification, leaving out items that already appear in the per-machine lines. */
 function listRemainingFacts(texts: readonly RichText[], { nodesDone }: RunState): readonly NameValuePair[] {
-  const mentioned = new Set(nodesDone.flatMap(({ node, left }) => left.map((why) => `${node}: ${why}`)));
+  const mentioned = new Set(nodesDone.flatMap(({ machine, left }) => left.map((why) => `${machine}: ${why}`)));
   return texts.filter((text) => !mentioned.has(String(text))).map((text) => ['remaining', text]);
 }
 

@@ -4,7 +4,14 @@ import type { NotificationMessage } from '../model/notifications/message.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { adviseApproval } from '../gates/approval/approval-coverage.ts';
 import { computePlanDigest } from '../model/plan/plan-digest.ts';
-import { isEmptyPlan, isSkippedAsUpToDate, type MachinePlan, type Plan } from '../model/plan/plan.ts';
+import {
+  isEmptyPlan,
+  isSkippedAsUpToDate,
+  type MachinePlan,
+  type Plan,
+  listPlannedTurns,
+  listPlannedMachines,
+} from '../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../model/plan/planned-interruptions.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../report/terminal/time-format.ts';
@@ -81,10 +88,10 @@ export function buildUpcomingRunNotification(
   atMs: number,
   { startsMs, isNameShared, plan, findings, approval, earlier }: UpcomingRun,
 ): NotificationMessage {
-  const { nodePlans, machines = [] } = plan;
+  const { nodePlans } = plan;
   const base = { ...origin, ...omitUndefined({ schedule: plan.schedule?.name }), atMs, kind: 'planned' as const };
   const when = formatWeekdayTime(startsMs);
-  const counts = formatMachineCounts([...nodePlans, ...machines]);
+  const counts = formatMachineCounts(listPlannedTurns(plan));
   const what = `${when}: ${counts}`;
   const blocker = findings.find(isBlockingFinding);
   const skip: NameValuePair = ['to skip it', formatScheduleHoldCommand('hold', getScheduleName(plan), isNameShared)];
@@ -270,14 +277,14 @@ function losesSecurityUpdate(plan: Plan): boolean {
 
 /** The paragraph leaves out the machines that the lines about reboots and downtime name. */
 function describeOrder(plan: Plan, admittedPlan: Plan, earlierRuns: readonly RunState[]): NoticeLine {
-  const { nodePlans, machines = [], skippedMachines } = plan;
+  const { skippedMachines } = plan;
   const skipped = skippedMachines.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
-  const order = [...nodePlans, ...machines].map(({ node }) => node);
+  const order = listPlannedMachines(plan);
   const named = [...listPlannedReboots(admittedPlan), ...estimateGuestDowntimes(admittedPlan, earlierRuns)].map(({ title }) => title);
   const others = order.filter((title) => !named.includes(title));
   const predicate = `${others.length < order.length ? 'also ' : ''}part of this run`;
   return [
-    `${chooseNodeOrMachineLabel([...nodePlans, ...machines])}s`,
+    `${chooseNodeOrMachineLabel(listPlannedTurns(plan))}s`,
     `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
     ...describeMachines('minor', others, `is ${predicate}`, `are ${predicate}`),
   ];
@@ -348,7 +355,7 @@ function listSuspectFacts({ machines = [], skippedMachines }: Plan): readonly No
 /** Names the guests that get a backup, and those that get nothing although their settings ask for a snapshot. */
 function listProtectionFacts({ machines = [] }: Plan): readonly NoticeLine[] {
   const describe = (name: string, predicate: string, isAffected: (turn: MachinePlan) => boolean): readonly NoticeLine[] => {
-    const titles = machines.filter(isAffected).map(({ node }) => node);
+    const titles = machines.filter(isAffected).map(({ machine }) => machine);
     return titles.length === 0 ? [] : [[name, formatAllNames(titles), ...describeMachines('minor', titles, predicate)]];
   };
   return [
@@ -391,8 +398,8 @@ function listKernelFacts({ machines = [] }: Plan, findings: readonly Finding[]):
       const others = similar.length === 0 ? '' : `; the same for ${formatTruncatedList(similar.map(({ subject }) => subject))}`;
       return `${first.headline} (${first.evidence})${others}`;
     });
-  const onMachines = machines.flatMap(({ node, set }) =>
-    set?.kernelSeries === undefined ? [] : `${node} ${describeKernelSeriesChange(set)}`,
+  const onMachines = machines.flatMap(({ machine, set }) =>
+    set?.kernelSeries === undefined ? [] : `${machine} ${describeKernelSeriesChange(set)}`,
   );
   return [
     ...[...describe('kernel-series'), ...onMachines]

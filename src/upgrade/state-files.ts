@@ -19,6 +19,7 @@ import { restoreSkipCauses } from './journals/turn-notes.ts';
 import { markUpToDateSkips } from './journals/up-to-date.ts';
 import { convertRecords } from './records/record-file.ts';
 import { convertUpdateTrials } from './update-trials.ts';
+import { identifyMachines } from './machine-identities.ts';
 
 const exposureAlertsPath = 'exposure-alerts.json';
 
@@ -55,7 +56,9 @@ const planSchema = z.looseObject({ tracks: z.array(z.unknown()), left: z.array(z
 
 function convertSavedPlan(text: string): object | undefined {
   const stored = text.includes('"tracks":') ? parseJsonText(text, planSchema) : undefined;
-  return stored && restoreSkipCauses(markUpToDateSkips(maskOldDocument(fromStored(stored, savedPlanLayout) as Plan, text)));
+  return (
+    stored && restoreSkipCauses(markUpToDateSkips(maskOldDocument(identifyMachines(fromStored(stored, savedPlanLayout) as Plan), text)))
+  );
 }
 
 function convertLastStart(text: string): object | undefined {

@@ -3,7 +3,7 @@ import { createJournalReducer } from '../engine/journal/run-state-reducer.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { formatProgressLines, isProgressEvent } from '../logging/progress-lines.ts';
 import type { RunLogLine } from '../logging/run-log.ts';
-import { describeEmptyPlan, isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
+import { describeEmptyPlan, isSkippedAsUpToDate, type Plan, listPlannedTurns } from '../model/plan/plan.ts';
 import type { JournalEntry, RunEvent } from '../model/run/event.ts';
 import { formatMachineCounts } from '../report/status/results.ts';
 
@@ -53,7 +53,7 @@ function rewordEvent(event: RunEvent): Pick<EventText, 'text' | 'details'> | und
 }
 
 function describePlan(plan: Plan): Pick<EventText, 'text' | 'details'> {
-  const planned = [...plan.nodePlans, ...(plan.machines ?? [])];
+  const planned = listPlannedTurns(plan);
   const skipped = plan.skippedMachines.filter((machine) => !isSkippedAsUpToDate(machine));
   return {
     text: `Planned: ${planned.length === 0 ? describeEmptyPlan(plan) : formatMachineCounts(planned)}`,

@@ -29,7 +29,7 @@ export function buildTestNodePlan(changes: Partial<NodePlan> = {}): NodePlan {
 }
 
 export function buildTestMachinePlan(changes: Partial<MachinePlan> = {}): MachinePlan {
-  return { stage: 'guests', node: 'ct 201 (dns)', steps: [buildMachineStep('guests:upgrade')], plannedWork: ['1 package'], ...changes };
+  return { stage: 'guests', machine: 'ct 201 (dns)', steps: [buildMachineStep('guests:upgrade')], plannedWork: ['1 package'], ...changes };
 }
 
 export function buildTestPlan(changes: Partial<Plan> = {}): Plan {

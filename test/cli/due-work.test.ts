@@ -201,7 +201,7 @@ test('the approval covers what a postponed run has left of its plan', async () =
   });
   await site.type('approve --yes');
   site.program.onRunEvent = (event) => {
-    if (event.type === 'node.done' && event.node === 'pve2')
+    if (event.type === 'node.done' && event.machine === 'pve2')
       aptFaults.locked('pve3', 86_400_000, 'nano').inject({ world: site.program.world } as FaultContext);
   };
   await site.fire('04-05 04:00');

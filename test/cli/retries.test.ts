@@ -10,7 +10,7 @@ const locked = { name: 'db', on: 'pve2', lock: 'backup' };
 
 async function listTurns(site: TimerSite, time: string): Promise<readonly string[]> {
   const turns: string[] = [];
-  site.program.onRunEvent = (event) => void (event.type === 'node.done' && turns.push(event.node));
+  site.program.onRunEvent = (event) => void (event.type === 'node.done' && turns.push(event.machine));
   await site.fire(time);
   return turns.sort();
 }

@@ -120,7 +120,7 @@ const unknownEntries: readonly [what: string, change: (event: Record<string, unk
   ['an event', () => ({ type: 'cluster.upgraded', node: 'pve2' }), /unknown event cluster\.upgraded/],
   [
     'a step',
-    (event) => ({ ...event, steps: [{ id: 'pve/pve2/transmute', kind: 'transmute', node: 'pve2', why: '' }] }),
+    (event) => ({ ...event, steps: [{ id: 'pve/pve2/transmute', kind: 'transmute', machine: 'pve2', why: '' }] }),
     /the run includes step pve\/pve2\/transmute, but this release of proxroll does not support transmute steps; resume it with release 0\.1\.0/,
   ],
 ];

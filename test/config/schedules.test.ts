@@ -75,8 +75,8 @@ machines: { nas: { kind: linux, host: 192.0.2.5, ${own} } }`),
       ) ?? assert.fail();
     const settings = [
       getNodeSettings(config, 'pve1'),
-      getMachineSettings(config, { kind: 'guest', node: 'pve1', guest: { vmid: 110, kind: 'lxc', name: 'dns', tags: [] } }),
-      getMachineSettings(config, { kind: 'host', node: 'nas' }),
+      getMachineSettings(config, { kind: 'guest', machine: 'pve1', guest: { vmid: 110, kind: 'lxc', name: 'dns', tags: [] } }),
+      getMachineSettings(config, { kind: 'host', machine: 'nas' }),
     ];
     for (const { upgrade = config.upgrade, reboot = 'when-needed' } of settings) assert.equal(`${upgrade} ${reboot}`, expected);
   });

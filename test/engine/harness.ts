@@ -187,7 +187,7 @@ export class EngineHarness {
   /** Journals a step as started, as the executor does before it calls the handler. */
   async startStep(step: Step, remembered: StepCrashRecoveryData = {}): Promise<void> {
     await this.record(
-      { type: 'steps.planned', wave: `turn:${step.node}`, steps: [step] },
+      { type: 'steps.planned', wave: `turn:${step.machine}`, steps: [step] },
       { type: 'step.started', step: step.id, why: step.why, remembered },
     );
   }
@@ -257,9 +257,9 @@ export class EngineHarness {
     const handler: MachineStepHandler = {
       run: () => Promise.resolve(),
       probe: () => Promise.resolve({ yes: true }),
-      onTimeout: ({ node }, evidence, advice = 'check it') => ({
+      onTimeout: ({ machine }, evidence, advice = 'check it') => ({
         code: 'upgrade.deadline',
-        reason: { headline: `${node} timed out`, evidence, advice },
+        reason: { headline: `${machine} timed out`, evidence, advice },
       }),
       ...methods,
       traits: { deadlineKeys: ['maintenance'], attempts: 'other', awaited: 'the test step', work: 'installing packages', ...traits },
@@ -267,10 +267,10 @@ export class EngineHarness {
     this.#handlers[name] = handler;
     // The engine treats a step that is not declared like one from another release.
     const step = {
-      ...createMachineStep('test' as MachineStageName, fields?.node ?? 'lamp', name as MachineStepName, handler, 'the test needs it'),
+      ...createMachineStep('test' as MachineStageName, fields?.machine ?? 'lamp', name as MachineStepName, handler, 'the test needs it'),
       ...fields,
     };
-    await this.record({ type: 'steps.planned', wave: `turn:${step.node}`, steps: [step] });
+    await this.record({ type: 'steps.planned', wave: `turn:${step.machine}`, steps: [step] });
     return step;
   }
 

@@ -4,7 +4,7 @@ import { updatePatchDates } from '../../src/engine/records/patch-dates.ts';
 import { toRunState, untilFinished } from '../report/run-fixtures.ts';
 
 const earlier = { title: 'wiki', patchDates: { stage: 'guests', patchedAtMs: 1000, failed: false } };
-const done = { node: 'wiki', stage: 'guests', atMs: 2000, packages: 0, rebooted: false, left: [] };
+const done = { machine: 'wiki', stage: 'guests', atMs: 2000, packages: 0, rebooted: false, left: [] };
 const declined = [{ subject: 'wiki', headline: 'it declined', advice: 'run it by hand', atMs: 1500, isRemainingWork: true }] as const;
 
 const cases = [

@@ -68,7 +68,7 @@ export class ScriptedStep {
     subject.harness = await EngineHarness.create({ began, config, world, nodes });
     if (kind === undefined) subject.step = await subject.harness.planStep({ ...handler, name, traits, step });
     else {
-      subject.step = { id: buildNodeStepId('pve2', kind), kind, node: 'pve2', why: 'the test needs it' } as NodeStep;
+      subject.step = { id: buildNodeStepId('pve2', kind), kind, machine: 'pve2', why: 'the test needs it' } as NodeStep;
       await subject.harness.record({ type: 'steps.planned', wave: 'after:pve2', steps: [subject.step] });
     }
     return subject;
@@ -120,9 +120,9 @@ export class ScriptedStep {
       }),
       run: async (_step, memo) => void (await this.#call('run', run, memo)),
       probe: (_step, memo) => this.#call('probe', probe, memo),
-      onTimeout: ({ node }, evidence, advice = 'check it') => ({
+      onTimeout: ({ machine }, evidence, advice = 'check it') => ({
         code: 'upgrade.deadline',
-        reason: { headline: `${node} timed out`, evidence, advice },
+        reason: { headline: `${machine} timed out`, evidence, advice },
       }),
     };
   }

@@ -148,7 +148,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
   ],
   'packages.added': [
     [
-      { type: 'packages.added', node: 'pve2', changes: [{ name: 'curl', from: '8.14.1-2', to: '8.14.1-3', origin: 'Debian' }] },
+      { type: 'packages.added', machine: 'pve2', changes: [{ name: 'curl', from: '8.14.1-2', to: '8.14.1-3', origin: 'Debian' }] },
       'info',
       'pve2: also installing curl 8.14.1-3',
     ],
@@ -240,19 +240,19 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     ],
   ],
   'node.done': [
-    [{ type: 'node.done', node: 'pve3', packages: 12, rebooted: true, left: [] }, 'info', 'pve3: done, 12 packages, rebooted'],
+    [{ type: 'node.done', machine: 'pve3', packages: 12, rebooted: true, left: [] }, 'info', 'pve3: done, 12 packages, rebooted'],
     [
-      { type: 'node.done', node: 'pve2', packages: 12, rebooted: true, left: [] },
+      { type: 'node.done', machine: 'pve2', packages: 12, rebooted: true, left: [] },
       'warning',
       'pve2: done, 12 packages, rebooted; not back: vm 101 (db)',
     ],
     [
-      { type: 'node.done', node: 'pve3', packages: 1, rebooted: false, left: ['a reboot is due'] },
+      { type: 'node.done', machine: 'pve3', packages: 1, rebooted: false, left: ['a reboot is due'] },
       'warning',
       'pve3: work remaining, 1 package, not rebooted; remaining: a reboot is due',
     ],
     [
-      { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: ['held by /etc/proxroll/hold'] },
+      { type: 'node.done', machine: 'pve2', packages: 0, rebooted: false, left: ['held by /etc/proxroll/hold'] },
       'warning',
       'pve2: skipped: held by /etc/proxroll/hold; not back: vm 101 (db)',
     ],

@@ -71,7 +71,7 @@ test('exports the start of a pause and its temporary changes, and does not count
 test('does not count a run with a failed machine as finished or successful', async () => {
   const failed: TimedEvent = [
     402,
-    { type: 'node.done', node: 'nas', stage: 'machines', packages: 0, rebooted: false, failed: true, left: [] },
+    { type: 'node.done', machine: 'nas', stage: 'machines', packages: 0, rebooted: false, failed: true, left: [] },
   ];
   const state = toRunState([...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)]);
   const lines = await linesOf(buildMetrics(addRunToMetricsHistory(empty, state), { version: '1', lastRun: state, isExecuting: false }));
@@ -83,7 +83,7 @@ test('does not count a run with a failed machine as finished or successful', asy
 test('does not count a run that skipped a node as successful', () => {
   const skipped: TimedEvent = [
     402,
-    { type: 'node.done', node: 'pve3', packages: 0, rebooted: false, givenUp: true, left: ['vm 101 stays'] },
+    { type: 'node.done', machine: 'pve3', packages: 0, rebooted: false, givenUp: true, left: ['vm 101 stays'] },
   ];
   const state = toRunState([...untilFinished.slice(0, -1), skipped, ...untilFinished.slice(-1)]);
   assert.equal(addRunToMetricsHistory(empty, state).lastSuccessMs, undefined);

@@ -31,9 +31,9 @@ test("by default notifies root of the end, failures first, but not of the start 
   const left = ['apt-get dist-upgrade failed'];
   const failed: TimedEvent = [
     402,
-    { type: 'node.done', node: 'ct 111 (shop)', stage: 'guests', packages: 0, rebooted: false, failed: true, left },
+    { type: 'node.done', machine: 'ct 111 (shop)', stage: 'guests', packages: 0, rebooted: false, failed: true, left },
   ];
-  const machines = [{ stage: 'guests', node: 'ct 111 (shop)', steps: [], plannedWork: ['3 packages'] }];
+  const machines = [{ stage: 'guests', machine: 'ct 111 (shop)', steps: [], plannedWork: ['3 packages'] }];
   const reported = [...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)].map(([seconds, event]): TimedEvent => [
     seconds,
     event.type === 'plan.made' ? { ...event, plan: { ...event.plan, machines } } : event,

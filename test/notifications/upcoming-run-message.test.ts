@@ -20,13 +20,13 @@ const disrupts = [
 ] as const;
 const steps = (['drain', 'upgrade', 'stop-guests', 'reboot', 'rejoin', 'return'] as const).map((kind) => step('pve2', kind));
 const ofAGuest = (word: MachineStepName) => ({
-  ...{ id: `guests/ct 200 (web)/${word}`, kind: `guests:${word}` as const, node: 'ct 200 (web)', why: '', awaited: '' },
+  ...{ id: `guests/ct 200 (web)/${word}`, kind: `guests:${word}` as const, machine: 'ct 200 (web)', why: '', awaited: '' },
   guest: { kind: 'lxc', vmid: 200 } as const,
 });
 const coming: Plan = {
   ...plan,
   nodePlans: [track('pve2', { guests, steps, disrupts })],
-  machines: [{ stage: 'guests', node: 'ct 200 (web)', plannedWork: ['3 packages'], steps: [ofAGuest('upgrade'), ofAGuest('restart')] }],
+  machines: [{ stage: 'guests', machine: 'ct 200 (web)', plannedWork: ['3 packages'], steps: [ofAGuest('upgrade'), ofAGuest('restart')] }],
   skippedMachines: [{ subject: 'pve3', why: 'held by /etc/proxroll/hold' }],
 };
 const message = (earlier: readonly ReturnType<typeof toRunState>[], findings: readonly Finding[] = []) =>

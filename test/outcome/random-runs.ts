@@ -114,7 +114,7 @@ export async function createCluster(run: RandomRun): Promise<RandomCluster> {
   const fragile = guests.filter(({ fate }) => fate === 'fails-later');
   for (const { vmid } of fragile) damageByKind.service.set(world.guest(vmid), world, false);
   program.onRunEvent = (event) => {
-    const guest = fragile.find((other) => event.type === 'node.done' && event.rebooted && event.node === getTitle(other));
+    const guest = fragile.find((other) => event.type === 'node.done' && event.rebooted && event.machine === getTitle(other));
     if (guest !== undefined) damageByKind.service.set(world.guest(guest.vmid), world, true);
   };
   const getInside = (vmid: number): SimNode => {

@@ -69,7 +69,7 @@ export function scheduleUncheckedReboot(node: string, context: RunContext): Prom
 
 /** This reboot step skips all safety checks. */
 const blindReboot = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
-  reboot: { ...real.reboot, run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
+  reboot: { ...real.reboot, run: ({ machine: node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
 });
 
 const hookScenario = `${threeNodeScenario}nodes: { pve1: { files: { /usr/local/sbin/hook: '#!/bin/sh' } } }
@@ -279,7 +279,7 @@ nodes: { pve2: { shutdown-time: 5m, ${libraryUpdate} }, pve3: { shutdown-time: 5
         ...real.reboot,
         remember: async (step, context) => {
           const remembered = (await real.reboot.remember?.(step, context)) ?? {};
-          await scheduleUncheckedReboot(step.node, context);
+          await scheduleUncheckedReboot(step.machine, context);
           // This waits until the scheduled reboot begins.
           await context.runtime.ports.clock.sleep(2000);
           return remembered;
@@ -312,7 +312,7 @@ nodes: { pve2: { shutdown-time: 5m, ${libraryUpdate} }, pve3: { shutdown-time: 5
       return {
         reboot: {
           ...real.reboot,
-          run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context),
+          run: ({ machine: node }, _remembered, context) => scheduleUncheckedReboot(node, context),
           probe: async (step, remembered, context) => {
             const found = await real.reboot.probe(step, remembered, context);
             if (!found.yes || asked) return found;
@@ -421,7 +421,7 @@ do:
     handlers: (real) => ({
       reboot: {
         ...real.reboot,
-        run: async ({ node }, _remembered, context) => {
+        run: async ({ machine: node }, _remembered, context) => {
           await context.runtime.ports.clock.sleep(60_000);
           await scheduleUncheckedReboot(node, context);
         },
@@ -684,7 +684,7 @@ do:
     handlers: (real) => ({
       'restart-ceph': {
         ...real['restart-ceph'],
-        run: ({ node, daemons }, _remembered, context) => controlCephUnits(getHostShell(context, node), 'restart', daemons),
+        run: ({ machine: node, daemons }, _remembered, context) => controlCephUnits(getHostShell(context, node), 'restart', daemons),
       },
     }),
   },

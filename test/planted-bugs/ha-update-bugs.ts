@@ -13,7 +13,7 @@ const drainAllGuests: NonNullable<PlantedBug['handlers']> = (real) => ({
   upgrade: {
     ...real.upgrade,
     run: async (step, remembered, context) => {
-      await real.drain.run({ id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: 'planted' }, {}, context);
+      await real.drain.run({ id: 'pve/pve2/drain', kind: 'drain', machine: 'pve2', why: 'planted' }, {}, context);
       await real.upgrade.run(step, remembered, context);
     },
   },

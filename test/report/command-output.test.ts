@@ -145,7 +145,7 @@ test('logs a finding as one line at the level of its severity', () => {
 });
 
 test('shows soft reboots in a plan, the normal reboot time, and why the others are normal', () => {
-  const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' } as const;
+  const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', machine: 'pve2', why: '' } as const;
   const restarts = (steps: NodePlan['steps'], earlier: readonly RunState[] = []) =>
     formatPlan({ ...plan, nodePlans: [{ ...track('pve2'), steps }], skippedMachines: [] }, plain, earlier);
   assert.match(restarts([{ ...reboot, by: 'soft' }]), /\n +as a soft reboot\n/);
@@ -214,13 +214,13 @@ test('names a guest that will be stopped, and does not count unknown memory as z
 test('names a guest that is stopped because its disks are on a machine', () => {
   const shop = { kind: 'qemu', vmid: 140, title: 'vm 140 (shop)' } as const;
   const steps = [
-    { id: 'machines/nas/shut-guests', kind: 'machines:shut-guests', node: 'nas', why: '', awaited: '', dependants: [shop] },
+    { id: 'machines/nas/shut-guests', kind: 'machines:shut-guests', machine: 'nas', why: '', awaited: '', dependants: [shop] },
   ] as const;
   const text = formatPlan(
     {
       takenAtMs: 0,
       nodePlans: [],
-      machines: [{ stage: 'machines', node: 'nas', steps, plannedWork: ['2 packages'] }],
+      machines: [{ stage: 'machines', machine: 'nas', steps, plannedWork: ['2 packages'] }],
       skippedMachines: [],
     },
     plain,
@@ -283,7 +283,7 @@ test('status as JSON has the same facts and survives serialisation', () => {
   const json = JSON.parse(JSON.stringify(buildRunStatusJson(toRunState(untilPaused)))) as Record<string, unknown>;
   assert.equal(json['phase'], 'paused');
   assert.deepEqual(
-    (json['nodes'] as Record<string, unknown>[]).map((node) => [node['node'], node['status'], node['step']]),
+    (json['nodes'] as Record<string, unknown>[]).map((node) => [node['machine'], node['status'], node['step']]),
     [
       ['pve2', 'paused', 'pve/pve2/rejoin'],
       ['pve1', 'waiting', undefined],

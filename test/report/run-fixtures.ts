@@ -39,7 +39,7 @@ export const packages: PackageSet = {
 };
 
 export function step(node: string, kind: NodeStepKind): Step {
-  const base = { id: buildNodeStepId(node, kind), node, why: whys[kind] ?? 'return what we borrowed' };
+  const base = { id: buildNodeStepId(node, kind), machine: node, why: whys[kind] ?? 'return what we borrowed' };
   if (kind === 'upgrade') return { ...base, kind, set: packages };
   if (kind === 'rejoin') return { ...base, kind, before: { bootId: 'b1', failedUnits: [], activeServices: [], storages: [] } };
   if (kind === 'clean-up') return { ...base, kind, what: 'autoremove' };
@@ -151,7 +151,7 @@ export const untilFinished: readonly TimedEvent[] = [
     400,
     { type: 'change.reverted', change: { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (db)', home: 'pve2', to: 'pve3' } },
   ],
-  [400, { type: 'node.done', node: 'pve2', packages: 2, rebooted: true, left: [] }],
+  [400, { type: 'node.done', machine: 'pve2', packages: 2, rebooted: true, left: [] }],
   [
     401,
     {
@@ -165,7 +165,7 @@ export const untilFinished: readonly TimedEvent[] = [
     402,
     {
       type: 'node.done',
-      node: 'pve1',
+      machine: 'pve1',
       packages: 2,
       rebooted: false,
       left: ['a reboot is due and was left, because reboot is set to never'],

@@ -33,7 +33,7 @@ export async function runSchedulesSeed(seed: number, main: AgentMain): Promise<S
 /** The invariants accept a failure that is reported. In these worlds nothing damages a machine or forbids its plan, so none may fail. */
 function listFailedMachines({ journal }: RunHistory): readonly string[] {
   return journal.flatMap(({ event }) =>
-    event.type === 'node.done' && event.failed === true ? `${event.node} failed without a fault: ${event.left.join('; ')}` : [],
+    event.type === 'node.done' && event.failed === true ? `${event.machine} failed without a fault: ${event.left.join('; ')}` : [],
   );
 }
 

@@ -27,7 +27,7 @@ test('names the bug that a seed finds and ends with a command that reproduces it
   const result = await withReplacedStepHandlers(
     (real) => ({
       drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
-      reboot: { ...real.reboot, run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
+      reboot: { ...real.reboot, run: ({ machine: node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
     }),
     () => runSeed(1, runProxrollAgent),
   );

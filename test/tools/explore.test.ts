@@ -17,7 +17,7 @@ test('an exploration saves a failure as a scenario that shows it again', async (
   const { problems } = await withReplacedStepHandlers(
     (real) => ({
       drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
-      reboot: { ...real.reboot, run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
+      reboot: { ...real.reboot, run: ({ machine: node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
     }),
     async () => {
       await exploreSeed(1, folder);

@@ -27,7 +27,7 @@ for (const [what, stays] of warnings)
     assert.equal(convert({ type: 'warned', subject: 'vm 101 (web)', what, next: '' })['stays'], stays));
 
 test('reads which nodes were given up from a journal of 0.1.0', () => {
-  const done = { type: 'node.done', node: 'pve2', packages: 0, rebooted: false };
+  const done = { type: 'node.done', machine: 'pve2', packages: 0, rebooted: false };
   assert.equal(convert({ ...done, left: ['given up: vm 101 cannot leave'] })['givenUp'], true);
   assert.equal(convert({ ...done, left: ['a reboot is due'] })['givenUp'], undefined);
 });

@@ -109,7 +109,7 @@ export class RunRecorder {
     if (event.type === 'run.began' || event.type === 'run.resumed')
       this.#recordStart(run, event.type === 'run.began' ? 'began' : 'resumed');
     run.journal.push({ at: world.log.entries.length, atMs: clock.now(), wallMs: clock.now(), by: ownNode, event });
-    const apt = event.type === 'node.done' ? world.findNode(event.node)?.apt : undefined;
+    const apt = event.type === 'node.done' ? world.findNode(event.machine)?.apt : undefined;
     if (apt !== undefined) run.pendingAfterTurn.set(apt, apt.pending);
     if (event.type === 'warned' && event.headline.includes('for the backup job')) this.seen.runsDuringBackup.add(run.id);
     if (event.type === 'step.started' && world.guests.all.some(({ lockedForBackupOf }) => lockedForBackupOf === 'user'))

@@ -142,7 +142,7 @@ function readVersion(system: AttachedGuest, name: string): Promise<string> {
 
 function findRestartReason(title: string, events: readonly RunEvent[]): string | undefined {
   const steps = events.flatMap((event) => (event.type === 'steps.planned' ? event.steps : []));
-  return steps.find(({ node, kind }) => node === title && kind === 'guests:restart')?.why;
+  return steps.find(({ machine, kind }) => machine === title && kind === 'guests:restart')?.why;
 }
 
 async function listFaults(
@@ -154,6 +154,6 @@ async function listFaults(
   const faults = outdated.filter((name) => !loginPattern.test(name)).map((name) => `needrestart finds old code in ${name}`);
   for (const { name, newer } of pairs) if ((await readVersion(system, name)) !== newer.version) faults.push(`${name} was not updated`);
   if ((await system.tryScript(application.request)).exitCode !== 0) faults.push('its request fails');
-  const [turn] = events.flatMap((event) => (event.type === 'node.done' && event.node === title ? event : []));
+  const [turn] = events.flatMap((event) => (event.type === 'node.done' && event.machine === title ? event : []));
   return [...faults, ...(turn === undefined ? ['it had no turn'] : turn.left.map(String))];
 }

@@ -49,7 +49,7 @@ function getExporterPlanStatus(
   const vmid = machine?.vmid ?? (/^\d+$/.test(target) ? target : undefined);
   const matchesTitle = (title: string): boolean =>
     title === `${kind} exporter on ${target}` || (vmid !== undefined && new RegExp(`^${kind} exporter on (vm|ct) ${vmid} `).test(title));
-  const steps = machines.find(({ node }) => matchesTitle(node))?.steps;
+  const steps = machines.find(({ machine }) => matchesTitle(machine))?.steps;
   if (steps !== undefined) return steps.some((step) => getStepKindWithoutStage(step.kind) === 'install') ? 'absent' : 'installed';
   return skippedMachines.some((skipped) => isSkippedAsUpToDate(skipped) && matchesTitle(skipped.subject)) ? 'installed' : 'absent';
 }

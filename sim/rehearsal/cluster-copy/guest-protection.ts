@@ -14,7 +14,7 @@ import type { DataServer } from '../../../src/model/database-detection/data-serv
 import { listLastingSnapshots } from '../../../src/model/migration/local-disks.ts';
 
 export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, record }: DiscoveryWithPlan): WorldSpec {
-  const turns = new Map((plan.machines ?? []).map((turn) => [turn.node, turn]));
+  const turns = new Map((plan.machines ?? []).map((turn) => [turn.machine, turn]));
   const guests = Object.entries(world.guests ?? {}).map(([vmid, spec]): readonly [string, GuestSpec] => {
     const title = formatGuestTitle({ kind: spec.kind ?? 'qemu', vmid: Number(vmid), name: spec.name ?? '' });
     const turn = turns.get(title);
@@ -46,7 +46,7 @@ export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, rec
         ...copyThinPools(spec, pools),
         ...addFreedRoom(
           spec,
-          own.map(({ node }) => record.systems[node]?.backups),
+          own.map(({ machine }) => record.systems[machine]?.backups),
         ),
       },
     ] as const;
@@ -132,9 +132,9 @@ export function listAssumptionsAboutBackups({ cluster, plan: { machines = [] }, 
   return [
     ...history,
     'the duration and size of backups; each takes under two minutes, is as large as the last one, and replaces no earlier one',
-    ...backedUp.flatMap(({ node }) => {
-      const listed = record.systems[node]?.backups?.listed;
-      return listed?.known === false ? `${node}: its existing backups (${listed.why}); none is assumed` : [];
+    ...backedUp.flatMap(({ machine }) => {
+      const listed = record.systems[machine]?.backups?.listed;
+      return listed?.known === false ? `${machine}: its existing backups (${listed.why}); none is assumed` : [];
     }),
   ];
 }

@@ -11,7 +11,7 @@ export function addUnifiNetworksToWorld(world: WorldSpec, { machines = [] }: Pla
       mac,
       buildDeviceSpec(
         name,
-        machines.find(({ node }) => node === name),
+        machines.find(({ machine }) => machine === name),
       ),
     ]);
     return [host, { site, devices: Object.fromEntries(specs) as UnifiControllerSpec['devices'] }];

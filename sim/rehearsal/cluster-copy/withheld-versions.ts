@@ -10,7 +10,7 @@ export function rejectWithheldVersions({ cluster, plan }: DiscoveryWithPlan): Cl
   const manual = rejections.value.filter(({ automatic }) => automatic !== true);
   const turns = [
     ...plan.nodePlans.flatMap(({ node, set }) => (set.brokenRepositories === undefined ? [] : { machine: node, set })),
-    ...(plan.machines ?? []).map(({ node, steps, set }) => ({ machine: String(steps[0]?.guest?.vmid ?? node), set })),
+    ...(plan.machines ?? []).map(({ machine, steps, set }) => ({ machine: String(steps[0]?.guest?.vmid ?? machine), set })),
   ];
   const planned = turns.flatMap(({ machine, set }): readonly Rejection[] => {
     const pins =

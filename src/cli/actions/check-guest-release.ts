@@ -39,7 +39,7 @@ export async function checkGuestReleaseUpgrade(
 
 /** Such a run could restart the guest during the upgrade, or compare it with a baseline from the old release. */
 function hasOpenTurn({ state }: BlockingRun, title: string): boolean {
-  return state === undefined || (listTurnSteps(title, state).length > 0 && !state.nodesDone.some(({ node }) => node === title));
+  return state === undefined || (listTurnSteps(title, state).length > 0 && !state.nodesDone.some(({ machine }) => machine === title));
 }
 
 /** @throws CommandRefusedError unless the target means one running guest that the configuration lets proxroll enter. */

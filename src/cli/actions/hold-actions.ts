@@ -116,7 +116,7 @@ export function createHoldActions(
   async function listRebootingNodes(): Promise<readonly string[]> {
     return (await readLatestAndUnfinishedRuns(store))
       .flatMap((run) => (run.readable && run.state.phase === 'running' ? [...run.state.steps.values()] : []))
-      .flatMap(({ step, status }) => (status === 'in-flight' && step.kind === 'reboot' ? [step.node] : []));
+      .flatMap(({ step, status }) => (status === 'in-flight' && step.kind === 'reboot' ? [step.machine] : []));
   }
 
   /** A command reads the hold before it changes it, and finding a guest means reading the whole cluster. */

@@ -33,6 +33,7 @@ import { deleteSaves } from '../../inventory/saves/delete-saves.ts';
 import { listExistingSaves } from '../../inventory/saves/list-saves.ts';
 import { reviewSaves } from '../../inventory/saves/review-saves.ts';
 import { upgradeEarlierBackups } from '../../upgrade/earlier-backups.ts';
+import { listPlannedMachines } from '../../model/plan/plan.ts';
 
 /** After a boot, the refresh that was missed has this long to catch up. */
 const bootGraceMs = 2 * 3_600_000;
@@ -170,6 +171,6 @@ async function findReasonToKeepPackageLists(store: StateStore, { lock }: Cluster
 function listMachinesWithPlannedLists({ plan, paused, approved, trigger, nodesDone, waves }: RunState): readonly string[] {
   const isConfirmed = approved !== undefined && trigger !== 'timer';
   const nodes = isConfirmed || paused?.code !== 'window.closed' ? (plan?.nodePlans ?? []) : [];
-  const machines = (plan?.machines ?? []).filter(({ node }) => isConfirmed || hasWave({ waves }, 'turn', node));
-  return [...nodes, ...machines].flatMap(({ node }) => (nodesDone.some((done) => done.node === node) ? [] : node));
+  const machines = (plan?.machines ?? []).filter(({ machine }) => isConfirmed || hasWave({ waves }, 'turn', machine));
+  return listPlannedMachines({ nodePlans: nodes, machines }).filter((machine) => !nodesDone.some((done) => done.machine === machine));
 }

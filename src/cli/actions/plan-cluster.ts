@@ -1,6 +1,6 @@
 /** Discovers the cluster and builds the plan. `check`, `plan` and `run --dry-run` share this code. */
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
-import { listRestartRisks, isEmptyPlan } from '../../model/plan/plan.ts';
+import { listRestartRisks, isEmptyPlan, listPlannedTurns, getTurnMachine } from '../../model/plan/plan.ts';
 import { createDryRunHttp } from '../../ports/http.ts';
 import { createDryRunShell } from '../../ports/shell.ts';
 import { readClusterHold } from '../../engine/turn-permission/cluster-hold.ts';
@@ -53,8 +53,8 @@ export async function performDryRun(
   options.onFindings(findings);
   if (findings.some(isBlockingFinding)) return { kind: 'blocked', findings };
   if (isEmptyPlan(plan)) return { kind: 'nothing-to-do', findings, plan };
-  const refused = [...plan.nodePlans, ...(plan.machines ?? [])]
-    .map((machinePlan) => `${machinePlan.node}: ${machinePlan.steps.map((step) => step.kind).join(', ')}`)
+  const refused = listPlannedTurns(plan)
+    .map((turn) => `${getTurnMachine(turn)}: ${turn.steps.map((step) => step.kind).join(', ')}`)
     .join('; ');
   return { kind: 'dry-run', findings, plan, refused };
 }

@@ -215,7 +215,7 @@ async function showNode(session: CliSession, node: string, json: boolean, isConf
   const actions = await session.connectForRecords();
   const found = await actions.mapRuns((run) => {
     const states = run.kind === 'read' ? [run.state] : [];
-    const isKnown = states.some(({ steps }) => [...steps.values()].some(({ step }) => step.node === node));
+    const isKnown = states.some(({ steps }) => [...steps.values()].some(({ step }) => step.machine === node));
     return { works: getNodePatchHistory(states, node), isKnown };
   });
   const entries = found.flatMap((run) => run.works).reverse();

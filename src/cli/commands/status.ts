@@ -120,7 +120,7 @@ function getProblemExitCode(problems: readonly MachineProblem[], last: RunState 
   if (own.some(({ kind }) => kind === 'failure')) return Exit.incomplete;
   // A failed rollback opens no problem of its own if an older one holds its snapshot.
   const isOpen = (last.guestRollback === undefined ? own : problems).some(({ machine }) =>
-    last.nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn)),
+    last.nodesDone.some((turn) => turn.machine === machine && hasTurnFailed(turn)),
   );
   return isOpen || !isRunOver(last) ? getFinishedRunExitCode(last) : Exit.ok;
 }

@@ -19,8 +19,7 @@ const guest = named(
 /** The name in plans and logs. If it is that of a guest, such as `ct 110 (pihole)`, the field `guest` has its parts. */
 export const machineTitle: JsonType<string> = { ...text, companion: { name: 'guest', toSchema: guest.toSchema, derive: parseGuestTitle } };
 
-/** Earlier releases called every machine a node. */
-export const machineField = [machineTitle, 'The name in plans and logs, such as `pve2` or `ct 110 (pihole)`.', { as: 'machine' }] as const;
+export const machineField = [machineTitle, 'The name in plans and logs, such as `pve2` or `ct 110 (pihole)`.'] as const;
 
 export const guestFields: Fields<{ readonly vmid: number; readonly title: string }> = {
   vmid: [number, 'The VMID.'],

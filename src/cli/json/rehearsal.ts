@@ -53,7 +53,7 @@ const transcriptLine = object<Rehearsal['acts'][number]>({
 });
 
 const turn = object<Rehearsal['turns'][number]>({
-  node: machineField,
+  machine: machineField,
   beganMs: [number, 'The simulated time at which the turn began.'],
   tookMs: [number, 'How long it took.'],
 });

@@ -64,7 +64,7 @@ export function describePauseInStatus(state: RunState, nowMs: number): readonly 
   return [
     ...describePauseForTerminal(state),
     buildParagraph('minor', `Run ${state.run} was paused at ${formatPastTime(atMs, nowMs)}${by === undefined ? '' : ` by ${by}`}`, [
-      current.length === 0 ? '' : `it has not finished with ${formatList(current.map(({ node }) => node))}`,
+      current.length === 0 ? '' : `it has not finished with ${formatList(current.map(({ machine }) => machine))}`,
       waiting.length === 0 ? '' : `it has not begun with ${formatMachineCounts(waiting)}`,
     ]),
   ];

@@ -103,6 +103,6 @@ export function formatLocalRebootNotice(state: RunState): string {
 export function isLocalNodeRebooting({ steps, node, bootId }: RunState): boolean {
   return [...steps.values()].some(
     (state) =>
-      state.status === 'in-flight' && state.step.kind === 'reboot' && state.step.node === node && state.remembered['bootId'] === bootId,
+      state.status === 'in-flight' && state.step.kind === 'reboot' && state.step.machine === node && state.remembered['bootId'] === bootId,
   );
 }

@@ -112,7 +112,7 @@ function isKnownToFail(context: RunContext): boolean {
 
 function listAddresses({ kind, title, guest }: DisruptedMachine, context: RunContext): readonly string[] {
   if (kind === 'node') return context.getClusterState().nodes.flatMap(({ name, address }) => (name === title ? (address ?? []) : []));
-  const { ssh } = getMachineSshTarget(context.runtime.config, { node: title, ...omitUndefined({ guest }) });
+  const { ssh } = getMachineSshTarget(context.runtime.config, { machine: title, ...omitUndefined({ guest }) });
   const probed = context.state().baselines.flatMap(({ guests }) => guests.filter(({ vmid }) => vmid === guest?.vmid));
   return [ssh, ...probed].flatMap((source) => source?.address ?? []);
 }

@@ -10,7 +10,7 @@ import type { PlanWidening } from '../../gates/approval/plan-differences.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { computePlanDigest } from '../../model/plan/plan-digest.ts';
-import type { Plan } from '../../model/plan/plan.ts';
+import { type Plan, listPlannedTurns, getTurnMachine } from '../../model/plan/plan.ts';
 import { addDisruptedGuests, addHooks, removeHooks } from '../../model/plan/revise-plan.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { wholeRunSubject } from '../../model/hooks/hook.ts';
@@ -82,11 +82,11 @@ export function admitNodeSteps(node: string, steps: readonly Step[], cluster: Cl
  */
 export async function admitConfiguredHooks(context: RunContext): Promise<void> {
   const plan = getAdmittedPlan(context);
-  const done = new Set(context.state().nodesDone.map(({ node }) => node));
-  const turns = [...plan.nodePlans, ...(plan.machines ?? [])].filter(({ node }) => !done.has(node));
+  const done = new Set(context.state().nodesDone.map(({ machine }) => machine));
+  const turns = listPlannedTurns(plan).filter((turn) => !done.has(getTurnMachine(turn)));
   const named = new Set([
     wholeRunSubject.title,
-    ...turns.flatMap((turn) => [turn.node, ...listDisruptedGuests(turn).map(({ title }) => title)]),
+    ...turns.flatMap((turn) => [getTurnMachine(turn), ...listDisruptedGuests(turn).map(({ title }) => title)]),
   ]);
   const steps = turns.flatMap((turn): readonly Step[] => turn.steps);
   const hooks = listHooksOfSteps(steps, plan, context.getClusterState(), context.runtime, ({ title }) => named.has(title));

@@ -17,5 +17,5 @@ export async function admitGuestsOfStep(step: Step, cluster: ClusterState, conte
   if (plan === undefined) return;
   const announced = plan.nodePlans.flatMap(listDisruptedGuests);
   const guests = listGuestsDisruptedBySteps([step], plan, cluster, context.runtime.config);
-  if (guests.some((guest) => !isDisruptionCovered(guest, announced))) await admitNodeSteps(step.node, [step], cluster, context);
+  if (guests.some((guest) => !isDisruptionCovered(guest, announced))) await admitNodeSteps(step.machine, [step], cluster, context);
 }

@@ -21,7 +21,14 @@ import {
 import { emptyPackageSet, isSecurityUpdate, type PackageSet, type WithheldUpdate } from '../../model/packages/package-set.ts';
 import { withholdingTexts } from '../../model/rejected-versions/rejection-text.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
-import { isSkippedAsUpToDate, type Plan, type SkipReason } from '../../model/plan/plan.ts';
+import {
+  isSkippedAsUpToDate,
+  type Plan,
+  type SkipReason,
+  listPlannedTurns,
+  getTurnMachine,
+  findPlannedTurn,
+} from '../../model/plan/plan.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
 import { describeLostSecurityUpdates, isSkipExpected } from '../outcome/unpatched-machines.ts';
 import type { RunContext } from '../context/run-context.ts';
@@ -49,7 +56,7 @@ export async function withApprovedVersions(runtime: Runtime, trigger: RunTrigger
 export function limitPlanToApproval(plan: Plan, { config }: Runtime): Plan {
   const approvedPlan = config.spec?.approval?.plan;
   if (approvedPlan === undefined) return plan;
-  const approved = new Set(approvedPlan.machines?.map(({ node }) => node));
+  const approved = new Set(approvedPlan.machines?.map(({ machine }) => machine));
   const skippedMachines = plan.skippedMachines.map((skip) =>
     approved.has(skip.subject) && !isSkippedAsUpToDate(skip) && !isSkipExpected(skip) ? { ...skip, hasApprovedWork: true as const } : skip,
   );
@@ -65,24 +72,24 @@ async function findApprovedPlan(
     return triggerRequiresPlanApproval(getOriginalRunTrigger(trigger, run), config)
       ? (await readApprovedPlan(ports.store, getAppliedScheduleName(config)))?.plan
       : undefined;
-  const { nodePlans, machines = [] } = run.plan;
+
   const wasApproved = run.trigger === 'timer' && run.approved !== undefined;
-  return wasApproved || [...nodePlans, ...machines].some(({ set }) => set !== undefined && hasApprovalPin(set)) ? run.plan : undefined;
+  return wasApproved || listPlannedTurns(run.plan).some(({ set }) => set !== undefined && hasApprovalPin(set)) ? run.plan : undefined;
 }
 
 /**
  * A machine that the plan does not know or could not patch is not limited. Either it is skipped for its real reason again, or it counts as a
  * further machine.
  */
-function listApprovedVersions({ nodePlans, machines = [], skippedMachines }: Plan): ApprovedVersions {
+function listApprovedVersions(plan: Plan): ApprovedVersions {
   return new Map<string, PackageSet>([
-    ...skippedMachines
+    ...plan.skippedMachines
       .filter(hadNothingToInstall)
       .map(
         ({ subject, leftByApproval = [], withheldCommand }) =>
           [subject, addWithheldUpdates({ ...emptyPackageSet, ...omitUndefined({ withheldCommand }) }, leftByApproval)] as const,
       ),
-    ...[...nodePlans, ...machines].map(({ node, set = emptyPackageSet }) => [node, set] as const),
+    ...listPlannedTurns(plan).map((turn) => [getTurnMachine(turn), turn.set ?? emptyPackageSet] as const),
   ]);
 }
 
@@ -99,7 +106,7 @@ function hadNothingToInstall(reason: SkipReason): boolean {
 export async function recordUpdatesLeftByApproval(machine: string, now: PackageSet, context: RunContext): Promise<void> {
   if (!hasApprovalPin(now)) return;
   const plan = getAdmittedPlan(context);
-  const { set = emptyPackageSet } = [...plan.nodePlans, ...(plan.machines ?? [])].find(({ node }) => node === machine) ?? {};
+  const { set = emptyPackageSet } = findPlannedTurn(plan, machine) ?? {};
   const revised = updateLeftOutUpdates(set, now);
   if (revised !== set) await admitRevisedPlan(replacePackageSet(plan, machine, revised), context);
 }

@@ -15,7 +15,7 @@ import {
   type KernelWaitPolicy,
 } from '../../model/kernels/kernel-waits.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { Plan } from '../../model/plan/plan.ts';
+import { type Plan, listPlannedTurns } from '../../model/plan/plan.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { readApprovedPlan } from './approval.ts';
 import { findPlanByDigest } from './saved-plans.ts';
@@ -47,9 +47,10 @@ async function findRequiredPlan({ config, ports: { store } }: Runtime, origin: R
 }
 
 /** If a plan records no decisions, its packages show whether it changes the series. */
-function readKernelDecisions({ nodePlans, machines = [], kernelDecisions }: Plan): KernelDecisions | undefined {
+function readKernelDecisions(plan: Plan): KernelDecisions | undefined {
+  const { kernelDecisions } = plan;
   if (kernelDecisions !== undefined) return kernelDecisions;
-  const kernels = [...nodePlans, ...machines].flatMap(({ set: { changes = [] } = {} }) =>
+  const kernels = listPlannedTurns(plan).flatMap(({ set: { changes = [] } = {} }) =>
     changes.some(({ name }) => name === 'proxmox-default-kernel') ? listPendingKernels(changes) : [],
   );
   return addSeriesDecisions(

@@ -143,7 +143,7 @@ async function recordEndOfRun(
 ): Promise<void> {
   const unfinished = [
     ...(await listUnfinishedMachines(context)),
-    ...damaged.map((problem) => ({ node: problem.subject, ...toNoteFields(listProblemCauses(problem)) })),
+    ...damaged.map((problem) => ({ machine: problem.subject, ...toNoteFields(listProblemCauses(problem)) })),
   ];
   await endAllDisruptions(context, 'cancelled');
   await runHooksAfterRun((cause.refused ?? cause.postponed) === undefined ? 'cancelled' : 'failed', context);
@@ -174,12 +174,12 @@ function planRevertStepsAtHandover(rollback: Rollback, { runtime, state }: RunCo
   const steps = runtime.stages.nodes.planRevertSteps(changes);
   // An earlier process may have ended the maintenance, and died before the guests were home.
   const leavingMaintenance = [...[...state().steps.values()].map(({ step }) => step), ...steps].filter(
-    ({ id, kind, node }) =>
-      kind === 'maintenance-off' && id.startsWith('put-back/') && (node !== rollback.node || steps.some((step) => step.id === id)),
+    ({ id, kind, machine }) =>
+      kind === 'maintenance-off' && id.startsWith('put-back/') && (machine !== rollback.node || steps.some((step) => step.id === id)),
   );
-  const waits = [...new Set(leavingMaintenance.map(({ node }) => node))]
-    .filter((node) => !steps.some((step) => step.kind === 'return' && step.node === node))
-    .map((node): Step => ({ id: `put-back/${node}/return`, kind: 'return', node, why: 'the HA manager moves its guests back' }));
+  const waits = [...new Set(leavingMaintenance.map(({ machine }) => machine))]
+    .filter((node) => !steps.some((step) => step.kind === 'return' && step.machine === node))
+    .map((node): Step => ({ id: `put-back/${node}/return`, kind: 'return', machine: node, why: 'the HA manager moves its guests back' }));
   return [...steps, ...waits].map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
 }
 

@@ -1,5 +1,5 @@
 /** Describes the state in which a cancelled run leaves the nodes and machines that it has worked on. */
-import type { MachinePlan } from '../../model/plan/plan.ts';
+import { type MachinePlan, type PlannedTurn, getTurnMachine } from '../../model/plan/plan.ts';
 import { buildNodeStepId, type MachineStep } from '../../model/plan/step.ts';
 import { rebootAlwaysReason } from '../../model/restart-facts/restart-need.ts';
 import { type UnfinishedMachine, listRemainingCauses } from '../../model/run/event.ts';
@@ -16,16 +16,17 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export async function listUnfinishedMachines(context: RunContext): Promise<readonly UnfinishedMachine[]> {
   const state = context.state();
-  const isInterrupted = ({ node }: { readonly node: string }) => !isMachineFinishedOrSkipped(node, context);
+  const isInterrupted = (turn: PlannedTurn): boolean => !isMachineFinishedOrSkipped(getTurnMachine(turn), context);
   const nodes = (state.plan?.nodePlans ?? [])
     .filter(isInterrupted)
-    .map(({ node }) => ({ node, ...toNoteFields(describeInterruptedNode(node, state)) }));
+    .map(({ node }) => ({ machine: node, ...toNoteFields(describeInterruptedNode(node, state)) }));
   const machines = await Promise.all(
-    (state.plan?.machines ?? [])
-      .filter(isInterrupted)
-      .map(async (machinePlan) => ({ node: machinePlan.node, ...toNoteFields(await describeInterruptedMachine(machinePlan, context)) })),
+    (state.plan?.machines ?? []).filter(isInterrupted).map(async (machinePlan) => ({
+      machine: machinePlan.machine,
+      ...toNoteFields(await describeInterruptedMachine(machinePlan, context)),
+    })),
   );
-  const finished = state.nodesDone.map((done) => ({ node: done.node, ...toNoteFields(listRemainingCauses(done)) }));
+  const finished = state.nodesDone.map((done) => ({ machine: done.machine, ...toNoteFields(listRemainingCauses(done)) }));
   return [...finished, ...nodes, ...machines].filter(({ left }) => left.length > 0);
 }
 
@@ -62,13 +63,13 @@ function describeInterruptedNode(node: string, state: RunState): readonly Cause[
 }
 
 async function describeInterruptedMachine(machinePlan: MachinePlan, context: RunContext): Promise<readonly Cause[]> {
-  const { node } = machinePlan;
+  const { machine } = machinePlan;
   const state = context.state();
-  const steps = listTurnSteps(node, state);
+  const steps = listTurnSteps(machine, state);
   const [first] = steps;
   if (first === undefined) return [];
   const unfinished = steps.filter((step) => getStepStatus(step, state) !== 'done');
-  const changes = hasMachineChanged(node, state)
+  const changes = hasMachineChanged(machine, state)
     ? [
         ...unfinished
           .flatMap((step) => describeUnfinishedStep(step, state))

@@ -14,5 +14,5 @@ export function getGuestCommandTarget(
   const { vmid, kind, node: home } = guest;
   const name = formatGuestTitle(guest);
   const node = buildNodeConnectionTarget(nodes.find((node) => node.name === home) ?? { name: home }, ownNode);
-  return { name, own: false, ...getMachineSshTarget(config, { node: name, guest }), through: { node, kind, vmid } };
+  return { name, own: false, ...getMachineSshTarget(config, { machine: name, guest }), through: { node, kind, vmid } };
 }

@@ -15,17 +15,17 @@ import type { RunContext } from './run-context.ts';
  * them from the plan. Before there is a plan, a guest is taken as it is now.
  */
 export function identifyPlannedMachine(
-  { node, guest, plannedGuest }: MachineStep,
+  { machine, guest, plannedGuest }: MachineStep,
   plan: Pick<Plan, 'machines'> | undefined,
   guests: QueryResult<readonly SelectableGuest[]>,
 ): SelectableMachine {
-  if (guest === undefined) return { kind: 'host', node };
+  if (guest === undefined) return { kind: 'host', machine };
   const isSameGuest = ({ vmid }: SelectableGuest) => vmid === guest.vmid;
   const known =
     plannedGuest ??
     plan?.machines?.flatMap(({ steps }) => steps[0]?.plannedGuest ?? []).find(isSameGuest) ??
     valueOrDefault(guests, []).find(isSameGuest);
-  return { kind: 'guest', node, guest: known ?? { ...guest, name: '', tags: [], unknownGroups: ['tag', 'pool'] } };
+  return { kind: 'guest', machine, guest: known ?? { ...guest, name: '', tags: [], unknownGroups: ['tag', 'pool'] } };
 }
 
 export function getPlannedMachine(step: MachineStep, context: RunContext): SelectableMachine {

@@ -256,7 +256,7 @@ export interface NodePatchStage {
     refreshFailures?: readonly Finding[],
   ): readonly NodeLimit[];
   /** Finds another node whose state forbids this step. */
-  findUnhealthyNode(step: Pick<Step, 'node' | 'kind'>, context: RunContext): Promise<Obstacle | undefined>;
+  findUnhealthyNode(step: Pick<Step, 'machine' | 'kind'>, context: RunContext): Promise<Obstacle | undefined>;
   /** Finds out what a rollback would take back, without changing anything. A finding says why it is not possible. */
   resolveRollback(runtime: Runtime, request: RollbackRequest): Promise<Rollback | Finding>;
   /** Predicts where the guests run, and which nodes are in service, once the changes have been reverted. */

@@ -125,13 +125,13 @@ export function createPauseOnTimeoutHandler(
   code: PauseCode,
   headline: (node: string, inTime: string) => string,
   advice: RichText | ((node: string, retryCommand: RichText) => RichText),
-): StepHandler<Pick<Step, 'node'>>['onTimeout'] {
-  return ({ node }, evidence, _probeAdvice, limit) => ({
+): StepHandler<Pick<Step, 'machine'>>['onTimeout'] {
+  return ({ machine }, evidence, _probeAdvice, limit) => ({
     code,
     reason: {
-      headline: headline(node, formatInTime(limit)),
+      headline: headline(machine, formatInTime(limit)),
       evidence,
-      advice: isRichText(advice) ? advice : (retry) => advice(node, retry),
+      advice: isRichText(advice) ? advice : (retry) => advice(machine, retry),
     },
   });
 }
@@ -156,7 +156,7 @@ export function createMachineStep(
   return {
     id: buildMachineStepId(stage, machine, name),
     kind: `${stage}:${name}`,
-    node: machine,
+    machine,
     why,
     awaited,
     ...omitUndefined({ usuallyS }),

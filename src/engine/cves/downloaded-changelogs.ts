@@ -1,5 +1,6 @@
 import { getHostShell, type RunContext } from '../context/run-context.ts';
 import { fetchPendingCves } from './pending-cves.ts';
+import { findPlannedTurn } from '../../model/plan/plan.ts';
 
 /**
  * Reads the CVEs of a machine's planned updates from the archives that the run has just downloaded. Once they are installed, apt no longer
@@ -7,7 +8,7 @@ import { fetchPendingCves } from './pending-cves.ts';
  */
 export async function readDownloadedChangelogs(machine: string, context: RunContext): Promise<void> {
   const { nodePlans = [], machines = [] } = context.state().plan ?? {};
-  const set = [...nodePlans, ...machines].find(({ node }) => node === machine)?.set;
+  const set = findPlannedTurn({ nodePlans, machines }, machine)?.set;
   if (set === undefined || set.isDowngrade === true || context.stop.aborted) return;
   // A machine that hangs must not keep the service from stopping in time.
   const done = new AbortController();

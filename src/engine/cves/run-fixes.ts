@@ -22,7 +22,7 @@ export async function readRunCveResults(context: RunContext): Promise<readonly M
   for (const outcome of patched) {
     // A restart also activates the fixes that were installed before this run.
     const row =
-      outcome.rebooted && inventory?.known === true ? inventory.value.rows.find(({ title }) => title === outcome.node) : undefined;
+      outcome.rebooted && inventory?.known === true ? inventory.value.rows.find(({ title }) => title === outcome.machine) : undefined;
     const earlier = (row?.cveFixes ?? []).filter(({ state }) => state === 'installed');
     results.push(await readMachineResult(outcome, earlier, context));
   }
@@ -30,14 +30,15 @@ export async function readRunCveResults(context: RunContext): Promise<readonly M
 }
 
 async function readMachineResult(
-  { node: machine, rebooted }: MachinePatchOutcome,
+  { machine, rebooted }: MachinePatchOutcome,
   earlier: readonly CveFix[],
   context: RunContext,
 ): Promise<MachineCveResult> {
   const { store, clock } = context.runtime.ports;
   const { steps, plan } = context.state();
   const upgrade = steps.get(buildNodeStepId(machine, 'upgrade'))?.step;
-  const { changes = [] } = (upgrade?.kind === 'upgrade' ? upgrade : plan?.machines?.find(({ node }) => node === machine))?.set ?? {};
+  const { changes = [] } =
+    (upgrade?.kind === 'upgrade' ? upgrade : plan?.machines?.find(({ machine: title }) => title === machine))?.set ?? {};
   const updates = await readCachedCves(store, machine, changes);
   const fixes = [...listPendingCveFixes(updates, clock.now()), ...earlier];
   const facts = fixes.length > 0 ? await locateAndReadCodeInUse(machine, context) : undefined;

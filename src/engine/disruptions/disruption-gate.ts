@@ -54,7 +54,7 @@ async function readDependencies(
 }
 
 export function createUnsafeRebootPause(
-  step: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>,
+  step: Pick<Step, 'machine'> & Partial<Pick<Step, 'kind'>>,
   { why, fix, acceptanceIds }: { readonly why: string; readonly fix: RichText; readonly acceptanceIds?: readonly string[] },
 ): PauseError {
   return new PauseError('reboot.unsafe', {
@@ -66,10 +66,10 @@ export function createUnsafeRebootPause(
   });
 }
 
-function describeRefusal({ node, kind }: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>): string {
-  if (kind === 'restart-ceph') return `the Ceph daemons of ${node} cannot be restarted safely`;
-  if (kind === 'canary') return `a canary on ${node} cannot be restarted now`;
-  if (kind === 'maintenance-on') return `${node} cannot enter HA maintenance, because HA would restart a container that is in use`;
-  if (kind === 'maintenance-off') return `${node} must stay in HA maintenance, because HA would restart a container that is in use`;
-  return `${node} cannot be taken offline safely`;
+function describeRefusal({ machine, kind }: Pick<Step, 'machine'> & Partial<Pick<Step, 'kind'>>): string {
+  if (kind === 'restart-ceph') return `the Ceph daemons of ${machine} cannot be restarted safely`;
+  if (kind === 'canary') return `a canary on ${machine} cannot be restarted now`;
+  if (kind === 'maintenance-on') return `${machine} cannot enter HA maintenance, because HA would restart a container that is in use`;
+  if (kind === 'maintenance-off') return `${machine} must stay in HA maintenance, because HA would restart a container that is in use`;
+  return `${machine} cannot be taken offline safely`;
 }

@@ -136,7 +136,7 @@ export function endTurnDisruptions(turn: string, outcome: DisruptionOutcome, con
 export async function endAllDisruptions(outer: RunContext, outcome?: 'paused' | 'cancelled'): Promise<void> {
   const context = ignoringControlRequests(outer);
   const getOutcome = (turn: string): DisruptionOutcome => {
-    const isFinished = context.state().nodesDone.some(({ node }) => node === turn);
+    const isFinished = context.state().nodesDone.some(({ machine }) => machine === turn);
     return outcome === undefined || (outcome === 'cancelled' && isFinished) ? getTurnOutcomeForHooks(turn, context) : outcome;
   };
   await warnAboutFailedHooks(await onDisruptionsEnd(getOutcome, context), context);
@@ -161,7 +161,7 @@ export async function endDisruptionsOfEvacuatedGuests(outer: RunContext): Promis
 
 /** Returns whether the finished update of a node or machine succeeded or failed. `turn` is the display name of that node or machine. */
 export function getTurnOutcomeForHooks(turn: string, context: RunContext): DisruptionOutcome {
-  const done = context.state().nodesDone.find(({ node }) => node === turn);
+  const done = context.state().nodesDone.find(({ machine }) => machine === turn);
   return done !== undefined && (hasTurnFailed(done) || done.isSkippedForFault === true) ? 'failed' : 'success';
 }
 

@@ -48,14 +48,14 @@ export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunCon
   const hadNoEffect = attempt.progress === 'without-effect';
   const waitFor = (memo: StepCrashRecoveryData | undefined): Promise<boolean> =>
     waitForObstaclesToClear(
-      step.node,
+      step.machine,
       () => findObstacle(step, conditions, memo, context, hadNoEffect),
       withAllowedRequests(conditions, context),
     );
   const confirm = async (isStale: boolean): Promise<StepCrashRecoveryData> => {
     if (isStale) {
       await assertNotHalted(step, conditions, context);
-      if (conditions.needsOpenWindow && !hasDisruptionBegun(step.node, context)) await assertClusterNotOnHold(step.node, context);
+      if (conditions.needsOpenWindow && !hasDisruptionBegun(step.machine, context)) await assertClusterNotOnHold(step.machine, context);
       await attempt.recheck();
     }
     const memo = await attempt.readMemo();
@@ -80,7 +80,7 @@ export async function confirmStepAllowed(step: Step, context: RunContext): Promi
   const conditions = getConditions(step, 'started', context);
   const obstacle = await findObstacle(step, conditions, memo, context);
   if (obstacle !== undefined) throw new StepNotAllowedError(obstacle.pause.reason.headline);
-  if (await probeLateGuests(step, conditions, context)) throw new StepNotAllowedError(`a guest has just been started on ${step.node}`);
+  if (await probeLateGuests(step, conditions, context)) throw new StepNotAllowedError(`a guest has just been started on ${step.machine}`);
 }
 
 /**
@@ -121,9 +121,9 @@ async function probeLateGuests(step: Step, { needsAdmission }: StepConditions, c
   return needsAdmission && recordLateGuestBaselines(step, context.getClusterState(), context);
 }
 
-async function findBlockingAlert({ node }: Step, context: RunContext): Promise<Obstacle | undefined> {
-  const alert = await findAlertObstacle(areGuestsDownForNode(node, context), context);
-  const hasStepBegun = [...context.state().steps.values()].some(({ step, status }) => step.node === node && status === 'in-flight');
+async function findBlockingAlert({ machine }: Step, context: RunContext): Promise<Obstacle | undefined> {
+  const alert = await findAlertObstacle(areGuestsDownForNode(machine, context), context);
+  const hasStepBegun = [...context.state().steps.values()].some(({ step, status }) => step.machine === machine && status === 'in-flight');
   return alert !== undefined && hasStepBegun ? { ...alert, timeoutMs: Math.min(alert.timeoutMs, maxAlertWaitInStepMs) } : alert;
 }
 
@@ -134,12 +134,12 @@ async function assertNotHalted(step: Step, conditions: StepConditions, context: 
   if (conditions.requests === 'pause-and-cancel' && context.stop.aborted) throw new ProcessStoppedError(step);
   if (!conditions.needsOpenWindow) return;
   assertWindowOpen(`the step "${title}" was not started`, context);
-  assertNotTooLate(step.node, context);
+  assertNotTooLate(step.machine, context);
 }
 
 function hasDisruptionBegun(machine: string, context: RunContext): boolean {
   return [...context.state().steps.values()].some(
-    ({ step, status }) => step.node === machine && status !== 'waiting' && isDisruptiveStep(step),
+    ({ step, status }) => step.machine === machine && status !== 'waiting' && isDisruptiveStep(step),
   );
 }
 

@@ -61,12 +61,12 @@ export function listPatchedMachines(
 ): readonly { readonly machinePlan: MachinePlan; readonly stage: MachinePatchStage }[] {
   const { plan, nodesDone, patchedMeanwhile = [] } = context.state();
   const succeeded = new Set(
-    nodesDone.flatMap(({ node, failed, isSkippedForFault }) => (failed === true || isSkippedForFault === true ? [] : [node])),
+    nodesDone.flatMap(({ machine, failed, isSkippedForFault }) => (failed === true || isSkippedForFault === true ? [] : [machine])),
   );
   for (const title of patchedMeanwhile) succeeded.delete(title);
   return (plan?.machines ?? []).flatMap((machinePlan) => {
     const stage = context.runtime.stages.later.find(({ name }) => name === machinePlan.stage);
-    return stage !== undefined && succeeded.has(machinePlan.node) ? [{ machinePlan, stage }] : [];
+    return stage !== undefined && succeeded.has(machinePlan.machine) ? [{ machinePlan, stage }] : [];
   });
 }
 
@@ -80,7 +80,7 @@ export function buildRecoveryTargets(
   isFinal: boolean,
   context: RunContext,
 ): readonly RecoveryProbeTarget[] {
-  const failed = new Set(context.state().nodesDone.flatMap((done) => (done.failed === true ? [done.node] : [])));
+  const failed = new Set(context.state().nodesDone.flatMap((done) => (done.failed === true ? [done.machine] : [])));
   return baselines
     .filter((recorded) => !failed.has(recorded.title) && !isReplaced(recorded, context) && !isGuestGoneAfterPause(recorded.guest, context))
     .map((recorded) => {
@@ -93,7 +93,7 @@ export function buildRecoveryTargets(
 /** If a guest was upgraded before its node restarted it, damage inside it is a failure of its own update, which does not hold up the nodes. */
 export function isAwaitingOwnVerification(title: string, context: RunContext): boolean {
   const { waves, nodesDone } = context.state();
-  return hasWave({ waves }, 'turn', title) && nodesDone.every(({ node }) => node !== title);
+  return hasWave({ waves }, 'turn', title) && nodesDone.every(({ machine }) => machine !== title);
 }
 
 /** Finds a guest that did not recover in the last node's turn, together with that node and the end of its turn. */
@@ -101,7 +101,7 @@ export function findUnrecoveredGuest(
   title: string,
   { nodesDone }: Pick<RunState, 'nodesDone'>,
 ): { readonly guest: UnrecoveredGuest; readonly node: string; readonly atMs: number } | undefined {
-  return nodesDone.flatMap(({ node, atMs, unrecoveredGuests = [] }) =>
-    unrecoveredGuests.flatMap((guest) => (guest.title === title ? { guest, node, atMs } : [])),
+  return nodesDone.flatMap(({ machine, atMs, unrecoveredGuests = [] }) =>
+    unrecoveredGuests.flatMap((guest) => (guest.title === title ? { guest, node: machine, atMs } : [])),
   )[0];
 }

@@ -37,7 +37,7 @@ export function listRequiredProbes(
 
 function listOwnChecks({ title, guest }: HealthSubject, context: RunContext): readonly ServiceCheck[] {
   const { config } = context.runtime;
-  if (guest === undefined) return parseServiceChecks(getMachineSettings(config, { kind: 'host', node: title }).checks);
+  if (guest === undefined) return parseServiceChecks(getMachineSettings(config, { kind: 'host', machine: title }).checks);
   // Stryker disable next-line ArrayDeclaration: an entry without a VMID is never found.
   const facts = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest.vmid);
   return facts === undefined ? [] : parseServiceChecks(getGuestSettings(config, facts).checks);

@@ -9,7 +9,7 @@ export async function warnOfEndedWorkloads(context: RunContext): Promise<void> {
   const { baselines, plan, warnings } = context.state();
   const restarted = baselines.flatMap(({ guests }) => guests).filter(({ isMigratedLive }) => isMigratedLive !== true);
   for (const [title, reading] of context.perRun.lastWorkloadReadings ?? []) {
-    const turn = plan?.machines?.find(({ node }) => node === title);
+    const turn = plan?.machines?.find(({ machine }) => machine === title);
     const own = turn && context.runtime.stages.later.find(({ name }) => name === turn.stage)?.getHealthBaseline?.(turn, context);
     // The guest's own turn has reported whatever was still there when it began.
     const reported = (own?.system?.workloads ?? []).map(parseWorkload);

@@ -66,7 +66,7 @@ export async function takeGuestBaseline(
   const { vmid, kind, name } = guest;
   const title = formatGuestTitle(guest);
   const subject = { title, guest: { vmid, kind } };
-  const machineId = { node: title, guest };
+  const machineId = { machine: title, guest };
   const retry = {
     timeoutMs: baselineTimeoutMs,
     headline: `${title} cannot be checked before its restart`,
@@ -170,7 +170,7 @@ async function probeMachine(
 /** Looks up how the machine is reached now. This runs nothing on the machine itself. */
 export async function connectToMachine({ title, guest }: HealthSubject, context: RunContext): Promise<HostShell> {
   const { config, ports } = context.runtime;
-  const access = getMachineSshTarget(config, { node: title, ...omitUndefined({ guest }) });
+  const access = getMachineSshTarget(config, { machine: title, ...omitUndefined({ guest }) });
   const host = { name: title, own: false, ...access };
   if (guest === undefined && access.ssh === undefined) throw new UnreadableStateError('the machine is no longer in the configuration');
   if (guest === undefined) return { shell: ports.shell, host };

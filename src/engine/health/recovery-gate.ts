@@ -77,7 +77,7 @@ export async function recordLateGuestBaselines(step: Step, cluster: ClusterState
   const { plan, baselines } = context.state();
   const probed = new Set([...(context.perRun.probedVmids ?? []), ...baselines.flatMap(({ guests }) => guests.map(({ vmid }) => vmid))]);
   const late = listGuestsDisruptedByStep(step, cluster, plan, context.runtime.config).filter(({ vmid }) => !probed.has(vmid));
-  await recordGuestHealthBaselines(step.node, late, context);
+  await recordGuestHealthBaselines(step.machine, late, context);
   return context.state().baselines.length > baselines.length;
 }
 

@@ -4,7 +4,7 @@ import { listMachinesDisruptedByStep } from '../../gates/disruption/disrupted-ma
 import { callsWholeRunHooks, doesHookApply } from '../../gates/run-control/hooks.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { Plan } from '../../model/plan/plan.ts';
+import { type Plan, listPlannedTurns } from '../../model/plan/plan.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { wholeRunSubject, type HookSubject, type PlannedHook } from '../../model/hooks/hook.ts';
 import { maskPlannedHook } from '../../model/hooks/hook-secrets.ts';
@@ -14,7 +14,7 @@ import type { PlannedMachine, Runtime } from '../context/runtime.ts';
 type HookSettings = Pick<Runtime, 'config'>;
 
 export function listPlannedHooks(plan: Plan, cluster: ClusterState, runtime: HookSettings): readonly PlannedHook[] {
-  const steps = [...plan.nodePlans, ...(plan.machines ?? [])].flatMap((turn): readonly Step[] => turn.steps);
+  const steps = listPlannedTurns(plan).flatMap((turn): readonly Step[] => turn.steps);
   return listHooksOfSteps(steps, plan, cluster, runtime);
 }
 

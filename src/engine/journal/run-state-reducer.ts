@@ -198,8 +198,8 @@ function reduceEvent(
       const { installed: set } = event;
       const base = { ...toStepStateBase(old), ...(set === undefined ? {} : { step: { ...old.step, set } }) };
       steps.set(step, { status: 'done', ...base, startedAtMs, endedAtMs: at, remembered, ...done, ...results });
-      state.haActions.push(...listUnrecordedHaMoves(event, old.step.node, state, at));
-      return set === undefined || state.plan === undefined ? {} : { plan: replacePackageSet(state.plan, old.step.node, set) };
+      state.haActions.push(...listUnrecordedHaMoves(event, old.step.machine, state, at));
+      return set === undefined || state.plan === undefined ? {} : { plan: replacePackageSet(state.plan, old.step.machine, set) };
     }
     case 'copy.checked':
       return { copyChecks: [...(state.copyChecks ?? []), { subject: event.subject, copy: event.copy }] };
@@ -260,11 +260,11 @@ function reduceEvent(
       // still shows that the daemons need a restart.
       const notes = done.hasOutdatedCeph === true ? toNoteFields([...listCauses(done), outdatedCephNote]) : {};
       state.nodesDone.push({ ...done, ...notes, atMs: at });
-      removeUnfinishedSteps(state, event.node);
+      removeUnfinishedSteps(state, event.machine);
       return { acceptedDown: [...state.acceptedDown, ...(done.unrecoveredGuests?.map(({ vmid }) => vmid) ?? [])] };
     }
     case 'ceph.done': {
-      const index = state.nodesDone.findIndex(({ node }) => node === event.node);
+      const index = state.nodesDone.findIndex(({ machine }) => machine === event.node);
       const turn = state.nodesDone[index];
       if (turn === undefined) throw new Error(`the journal records Ceph restarts on ${event.node} before that node has finished patching`);
       const { hasOutdatedCeph, ...rest } = turn;
@@ -350,7 +350,7 @@ function setAsideOutdatedBaselines(
   state: RunState,
   patched: readonly string[],
 ): Pick<RunState, 'baselines' | 'outdatedBaselines' | 'patchedMeanwhile'> {
-  const done = patched.filter((title) => state.nodesDone.some(({ node }) => node === title));
+  const done = patched.filter((title) => state.nodesDone.some(({ machine }) => machine === title));
   const outdated = state.baselines.flatMap(({ guests }) => guests).filter(({ title }) => patched.includes(title));
   return {
     outdatedBaselines: [...(state.outdatedBaselines ?? []), ...outdated],
@@ -368,7 +368,7 @@ function listReplacedStepIds({ waves, steps }: RunState, planned: PlannedStepGro
 
 /** Removes a machine's unfinished steps and returns them. */
 function removeUnfinishedSteps({ steps, droppedSteps }: MutableCollections, machine: string): readonly StepState[] {
-  const unfinished = [...steps.values()].filter(({ step, status }) => step.node === machine && status !== 'done');
+  const unfinished = [...steps.values()].filter(({ step, status }) => step.machine === machine && status !== 'done');
   for (const { step } of unfinished) steps.delete(step.id);
   droppedSteps.push(...unfinished.filter(({ status, firstAtMs }) => status === 'in-flight' || firstAtMs !== undefined));
   return unfinished;

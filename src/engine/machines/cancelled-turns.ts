@@ -34,8 +34,9 @@ import type { Cause } from '../../model/run/cause.ts';
 export async function finishCancelledTurns(revertChanges: () => Promise<void>, context: RunContext): Promise<void> {
   const machines = context.state().plan?.machines ?? [];
   const late = machines.filter(
-    ({ node }) =>
-      !hasMachineUndoStarted(node, context) && (isGuestRestartDeferredToNodeReboot(node, context.state()) || isStoppedByRun(node, context)),
+    ({ machine }) =>
+      !hasMachineUndoStarted(machine, context) &&
+      (isGuestRestartDeferredToNodeReboot(machine, context.state()) || isStoppedByRun(machine, context)),
   );
   const finishAll = async (machinePlans: readonly MachinePlan[]): Promise<void> => {
     const results = await Promise.allSettled(machinePlans.map((machinePlan) => finishCancelledTurn(machinePlan, context)));
@@ -52,26 +53,26 @@ export async function finishCancelledTurns(revertChanges: () => Promise<void>, c
  * @throws ProcessStoppedError if this process is stopped.
  */
 export async function finishCancelledTurn(machinePlan: MachinePlan, context: RunContext): Promise<void> {
-  const { node } = machinePlan;
-  const steps = listTurnSteps(node, context.state());
+  const { machine } = machinePlan;
+  const steps = listTurnSteps(machine, context.state());
   // A later release may have planned steps that this one does not know.
   const isUnknown = steps.some((step) => findStepHandler(step, context.runtime.stages) === undefined);
-  if (isUnknown || isMachineFinishedOrSkipped(node, context)) return;
+  if (isUnknown || isMachineFinishedOrSkipped(machine, context)) return;
   try {
-    if (mayWithdrawRollback(node, context)) {
+    if (mayWithdrawRollback(machine, context)) {
       for (const step of machinePlan.steps) if (getStepStatus(step, context.state()) === 'in-flight') await followStep(step, context);
       return;
     }
-    if (hasMachineUndoStarted(node, context)) return await executeUndoSteps(node, ignoringControlRequests(context));
+    if (hasMachineUndoStarted(machine, context)) return await executeUndoSteps(machine, ignoringControlRequests(context));
     for (const step of steps) if (isChangeUnderWay(step, context)) await followStep(step, context);
-    if (isMachineFinishedOrSkipped(node, context)) return;
+    if (isMachineFinishedOrSkipped(machine, context)) return;
     // A change that was followed may have failed, and the cancellation has then interrupted its undo steps.
-    if (hasMachineUndoStarted(node, context)) return await executeUndoSteps(node, ignoringControlRequests(context));
+    if (hasMachineUndoStarted(machine, context)) return await executeUndoSteps(machine, ignoringControlRequests(context));
     await verifyAndCleanUp(machinePlan, steps, ignoringControlRequests(context));
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     const { headline, evidence } = error.reason;
-    await context.record({ type: 'warned', subject: node, headline: `${headline} (${evidence})`, advice: `check ${node} by hand` });
+    await context.record({ type: 'warned', subject: machine, headline: `${headline} (${evidence})`, advice: `check ${machine} by hand` });
   }
 }
 
@@ -90,21 +91,21 @@ async function followStep(step: MachineStep, context: RunContext): Promise<void>
 }
 
 async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly MachineStep[], context: RunContext): Promise<void> {
-  const { node } = machinePlan;
+  const { machine } = machinePlan;
   const isDone = (step: MachineStep) => getStepStatus(step, context.state()) === 'done';
   const executeAll = async (selected: readonly MachineStep[]): Promise<boolean> => {
     for (const step of selected) {
       await executeMachineStep(step, context);
-      if (isMachineFinishedOrSkipped(node, context)) return false;
+      if (isMachineFinishedOrSkipped(machine, context)) return false;
     }
     return true;
   };
   const hasSnapshot = steps.some((step) => isStepOfKind(step, 'snapshot') && isDone(step));
   const snapshotRemoval = steps.filter((step) => hasSnapshot && isStepOfKind(step, 'drop-snapshot'));
-  if (!hasMachineChanged(node, context.state())) return void (await executeAll(snapshotRemoval));
+  if (!hasMachineChanged(machine, context.state())) return void (await executeAll(snapshotRemoval));
   const verification = steps.find((step) => isStepOfKind(step, 'prove'));
   // A guest that is down would look broken, and be rolled back for nothing.
-  if (verification === undefined || isStoppedByRun(node, context)) return;
+  if (verification === undefined || isStoppedByRun(machine, context)) return;
   // A pause has brought a server back online, and a step that needs it offline would then cut off its clients.
   const restoresService = (step: MachineStep) =>
     findStepHandler(step, context.runtime.stages)?.traits.restoresNode === true && listStepsToRepeatBefore(step, context).length === 0;
@@ -121,7 +122,7 @@ async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly Machin
 
 /** The machine is asked even if its restart step has not run, because its node's reboot may have restarted it. */
 export async function listRestartNotesAfterCancellation(machinePlan: MachinePlan, context: RunContext): Promise<readonly Cause[]> {
-  const steps = listTurnSteps(machinePlan.node, context.state());
+  const steps = listTurnSteps(machinePlan.machine, context.state());
   const stage = steps[0] && findStage(steps[0], context);
   const restart = steps.find(isRestartStep);
   if (stage === undefined || (restart !== undefined && getStepStatus(restart, context.state()) === 'done')) return [];

@@ -19,13 +19,13 @@ export async function endRejectionsOfVerifiedGuest(turn: MachinePlan, context: R
   const { withheld = [], withheldCommand = [] } = turn.set ?? {};
   const updates = listTurnUpdates(turn);
   // A run that only restarts has not looked at what is on offer.
-  if (updates.length === 0 || findDoubt(turn.node, context.state()) !== undefined) return;
+  if (updates.length === 0 || findDoubt(turn.machine, context.state()) !== undefined) return;
   const own = listAutomaticRejections(String(turn.steps[0]?.guest?.vmid), rejections.known ? rejections.value : []);
   const inForce = omitInstalledRejections(own, [...updates, ...withheld]);
   // A guest that is still broken or doubtful may yet be rolled back by hand.
-  const isDamaged = listUnpassedTurns(await readRecordBeforeRun(turn.node, context)).length > 0;
+  const isDamaged = listUnpassedTurns(await readRecordBeforeRun(turn.machine, context)).length > 0;
   const installed = isDamaged ? [] : own.filter((one) => !inForce.includes(one));
-  await removeRejections(turn.node, [...installed, ...listEndedRejections(inForce, updates, withheld.concat(withheldCommand))], context);
+  await removeRejections(turn.machine, [...installed, ...listEndedRejections(inForce, updates, withheld.concat(withheldCommand))], context);
 }
 
 /** The record of a destroyed guest is kept until its rejections are gone. */

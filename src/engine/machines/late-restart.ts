@@ -43,36 +43,36 @@ declare module '../context/per-run-state.ts' {
  * planned one that is no longer allowed.
  */
 export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<void> {
-  const { node, lateRestart } = machinePlan;
+  const { machine, lateRestart } = machinePlan;
   const state = context.state();
-  const { rest } = getMachinePatchSteps(node, state);
+  const { rest } = getMachinePatchSteps(machine, state);
   const isForbidden = isRestartForbidden(machinePlan, context);
   if (rest.some((step) => isRestartStep(step) && getStepStatus(step, state) === 'waiting')) {
     // A pause may have made the answers stale.
     if (
       isForbidden ||
-      !isRestartAdmitted(node, context) ||
+      !isRestartAdmitted(machine, context) ||
       (await isPlannedRestartDeferred(machinePlan, stage, context)) ||
       !(await passRestartGate(machinePlan, stage, context))
     )
       await context.record({
         type: 'steps.planned',
-        wave: buildWaveName('after', node),
+        wave: buildWaveName('after', machine),
         steps: rest.filter((step) => !isRestartStep(step)),
       });
     return;
   }
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
-  if (isForbidden || lateRestart === undefined || wasMachineReplannedAfterUpgrade(node, state) || hasRestBegun) return;
+  if (isForbidden || lateRestart === undefined || wasMachineReplannedAfterUpgrade(machine, state) || hasRestBegun) return;
   const need = await readNeed(machinePlan, stage, context);
   // A failed query is ignored here. The verification step handles an unreachable machine, and the query is repeated after that step.
   if ('why' in need) return;
   const { reasons, isDeferred } = need;
-  if (reasons.length === 0 || isDeferred) (context.perRun.remainingRestartNeeds ??= new Map()).set(node, need);
-  else if (isRestartAdmitted(node, context) && (await passRestartGate(machinePlan, stage, context)))
+  if (reasons.length === 0 || isDeferred) (context.perRun.remainingRestartNeeds ??= new Map()).set(machine, need);
+  else if (isRestartAdmitted(machine, context) && (await passRestartGate(machinePlan, stage, context)))
     await context.record({
       type: 'steps.planned',
-      wave: buildWaveName('after', node),
+      wave: buildWaveName('after', machine),
       steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest],
     });
 }
@@ -119,10 +119,10 @@ async function readRemainingNeed(
   stage: MachinePatchStage,
   context: RunContext,
 ): Promise<RestartNeed | SkipReason> {
-  if (getMachinePatchSteps(machinePlan.node, context.state()).rest.some(isRestartStep)) return noNeed;
+  if (getMachinePatchSteps(machinePlan.machine, context.state()).rest.some(isRestartStep)) return noNeed;
   const needs = (context.perRun.remainingRestartNeeds ??= new Map<string, RestartNeed>());
-  const need = needs.get(machinePlan.node) ?? (await readNeed(machinePlan, stage, context));
-  if (!('why' in need)) needs.set(machinePlan.node, need);
+  const need = needs.get(machinePlan.machine) ?? (await readNeed(machinePlan, stage, context));
+  if (!('why' in need)) needs.set(machinePlan.machine, need);
   return need;
 }
 
@@ -172,11 +172,11 @@ export async function listOmittedRestartNotes(
   stage: MachinePatchStage,
   context: RunContext,
 ): Promise<readonly Cause[]> {
-  const { node, why } = restart;
+  const { machine, why } = restart;
   if (stage.hasRestartedDuringTurn === undefined) return [];
-  const hasRestarted = await runOrReturnSkipReason(node, context.runtime, () => stage.hasRestartedDuringTurn?.(restart, context));
+  const hasRestarted = await runOrReturnSkipReason(machine, context.runtime, () => stage.hasRestartedDuringTurn?.(restart, context));
   if (hasRestarted === true) return [];
-  const advice = formatAdviceToRestartByHand(node, context);
+  const advice = formatAdviceToRestartByHand(machine, context);
   return typeof hasRestarted === 'object'
     ? [{ code: 'restart.due', headline: `cannot determine whether it got its planned restart (${why}): ${hasRestarted.why}`, advice }]
     : [{ code: 'restart.due', headline: 'its planned restart was left out', evidence: why, advice }];
@@ -185,7 +185,7 @@ export async function listOmittedRestartNotes(
 /** Returns true if only the admission gate keeps the machine from being restarted. */
 function isRestartUnannounced(machinePlan: MachinePlan, context: RunContext): boolean {
   const isAllowed = machinePlan.lateRestart !== undefined && !isRestartForbidden(machinePlan, context);
-  return isAllowed && !isRestartAdmitted(machinePlan.node, context);
+  return isAllowed && !isRestartAdmitted(machinePlan.machine, context);
 }
 
 /** Returns true if the plan has or allows a restart, but the machine has got `reboot: never` since. */
@@ -202,10 +202,10 @@ function getRebootSetting({ steps, lateRestart }: MachinePlan, context: RunConte
 }
 
 function formatRestartAdvice(machinePlan: MachinePlan, context: RunContext): RichText {
-  const { node, stage, steps, lateRestart } = machinePlan;
+  const { machine, stage, steps, lateRestart } = machinePlan;
   if ((lateRestart !== undefined || steps.some(isRestartStep)) && !isRestartForbidden(machinePlan, context))
     return formatStageRestartCommand(stage);
-  return formatAdviceToRestartByHand(node, context);
+  return formatAdviceToRestartByHand(machine, context);
 }
 
 function formatAdviceToRestartByHand(node: string, context: RunContext): RichText {
@@ -215,8 +215,12 @@ function formatAdviceToRestartByHand(node: string, context: RunContext): RichTex
 
 const noNeed: RestartNeed = { reasons: [], isDeferred: false };
 
-function readNeed({ node, steps: [step] }: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<RestartNeed | SkipReason> {
-  return runOrReturnSkipReason(node, context.runtime, () =>
+function readNeed(
+  { machine, steps: [step] }: MachinePlan,
+  stage: MachinePatchStage,
+  context: RunContext,
+): Promise<RestartNeed | SkipReason> {
+  return runOrReturnSkipReason(machine, context.runtime, () =>
     step === undefined ? noNeed : (stage.readRestartNeed?.(step, context) ?? noNeed),
   );
 }

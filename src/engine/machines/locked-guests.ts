@@ -42,7 +42,7 @@ export interface LockedGuest {
 }
 
 export function toPendingTurn(turn: MachinePlan, context: RunContext): PendingTurn {
-  return { machine: turn.node, scope: getMachineTurnScope(turn, context.getClusterState()), estimateMs: estimateTurnsMs([turn]) };
+  return { machine: turn.machine, scope: getMachineTurnScope(turn, context.getClusterState()), estimateMs: estimateTurnsMs([turn]) };
 }
 
 function estimateTurnsMs(turns: readonly MachinePlan[]): number {
@@ -67,7 +67,7 @@ export async function findLockedGuest(
   if (lock === undefined)
     return backup && { turn, guest, lock: 'backup', awaitedBackup: backup, isInBackupJob: true, isStale: false, sinceMs };
   const isInBackupJob = lock === 'backup' && (await findBackupObstacle(toPendingTurn(turn, context), context))?.kind === 'running';
-  const isStale = lock === guest.lock && (await isLockStale(turn.node, guest, context));
+  const isStale = lock === guest.lock && (await isLockStale(turn.machine, guest, context));
   return { turn, guest, lock, isInBackupJob: isInBackupJob && !isStale, isStale, sinceMs };
 }
 
@@ -97,7 +97,7 @@ export function waitForAnyUnlock(
     return sinceMs + (isInBackupJob ? getMaxRunningBackupWaitMs(config) : minutesToMs(config.deadlines.drain));
   });
   // The machines of later stages need their time too.
-  const remaining = (context.state().plan?.machines ?? []).filter(({ node }) => !isMachineFinishedOrSkipped(node, context));
+  const remaining = (context.state().plan?.machines ?? []).filter(({ machine }) => !isMachineFinishedOrSkipped(machine, context));
   const timeoutMs = Math.max(0, Math.min(Math.max(...endsMs) - ports.clock.elapsed(), getSpareMs(estimateTurnsMs(remaining), context)));
   const readObstacle = ({ turn, guest, awaitedBackup }: LockedGuest) =>
     awaitedBackup === undefined
@@ -110,14 +110,14 @@ export function waitForAnyUnlock(
     return { waitingFor, onTimeout: () => undefined };
   };
   const cleared = `${locked[0]?.awaitedBackup === undefined ? 'a lock' : 'the backup'} has ended, and the run continues`;
-  const notice = { subject: locked[0]?.turn.node ?? '', afterMs: 60_000, cleared };
+  const notice = { subject: locked[0]?.turn.machine ?? '', afterMs: 60_000, cleared };
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 60_000, notice, poll }, betweenMachines(context));
 }
 
 export function describeLastingLock({ turn, guest, lock, isInBackupJob, awaitedBackup }: LockedGuest, context: RunContext): Cause {
   if (awaitedBackup !== undefined) {
-    const retry = formatMachineRetryCommand(turn.node, context.state());
-    const { headline, evidence, advice } = toPauseReason(describeLastingBackup(turn.node, awaitedBackup), retry);
+    const retry = formatMachineRetryCommand(turn.machine, context.state());
+    const { headline, evidence, advice } = toPauseReason(describeLastingBackup(turn.machine, awaitedBackup), retry);
     return { code: 'guest.locked', headline, evidence, advice };
   }
   if (isInBackupJob)

@@ -101,16 +101,16 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
     const backup = found === undefined ? undefined : await yieldToBackupJobs(found, running, context);
     if (backup === 'waited') continue;
     const lockedGuest =
-      found === undefined || hasTurnBegun(found.node, context) ? undefined : await findLockedGuest(found, stage, context, backup);
+      found === undefined || hasTurnBegun(found.machine, context) ? undefined : await findLockedGuest(found, stage, context, backup);
     if (lockedGuest !== undefined) locked.set(lockedGuest.turn, lockedGuest);
     const mustWait =
       found !== undefined && lockedGuest === undefined && (await mustWaitForOthers(found, stage, [...running.keys()], context));
     // A turn that has ended during those queries may have failed.
     if (lockedGuest !== undefined || running.size < runningCount) continue;
     const next = found !== undefined && !mustWait && (await mayBegin(found, running.size > 0, context)) ? found : undefined;
-    const skipReason = next === undefined || hasTurnBegun(next.node, context) ? undefined : await findSkipReason(next, stage, context);
+    const skipReason = next === undefined || hasTurnBegun(next.machine, context) ? undefined : await findSkipReason(next, stage, context);
     const suspicion =
-      next === undefined || hasTurnBegun(next.node, context) ? undefined : findSuspectUpdateCause(next, records, context.state());
+      next === undefined || hasTurnBegun(next.machine, context) ? undefined : findSuspectUpdateCause(next, records, context.state());
     if (next !== undefined && skipReason !== undefined) await skipMachine(next, skipReason, { failed: true }, context);
     else if (next !== undefined && suspicion !== undefined)
       await skipMachine(next, suspicion, { isSkippedForFault: true, isCutShort: true }, context);
@@ -128,7 +128,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   };
   if (phase === 'after-nodes')
     for (const machinePlan of machinePlans)
-      if (!isMachineFinishedOrSkipped(machinePlan.node, context))
+      if (!isMachineFinishedOrSkipped(machinePlan.machine, context))
         await skipMachine(machinePlan, why, { isSkippedForFault: true, isCutShort: true }, context);
 }
 
@@ -143,7 +143,7 @@ async function yieldToBackupJobs(
   running: ReadonlyMap<MachinePlan, Promise<void>>,
   context: RunContext,
 ): Promise<'waited' | BackupObstacle | undefined> {
-  if (hasTurnBegun(next.node, context)) return undefined;
+  if (hasTurnBegun(next.machine, context)) return undefined;
   const others = [...running.values()];
   const turn = toPendingTurn(next, context);
   const obstacle = await findBackupObstacle(turn, context);
@@ -165,10 +165,10 @@ async function mustWaitForOthers(
   running: readonly MachinePlan[],
   context: RunContext,
 ): Promise<boolean> {
-  if (running.length === 0 || hasMachineUndoStarted(next.node, context)) return false;
-  if (!hasTurnBegun(next.node, context) && mustAwaitVerdict(next, running, context.state())) return true;
+  if (running.length === 0 || hasMachineUndoStarted(next.machine, context)) return false;
+  if (!hasTurnBegun(next.machine, context) && mustAwaitVerdict(next, running, context.state())) return true;
   return (
-    (await runOrReturnSkipReason(next.node, context.runtime, () => stage.mustWaitForOthers?.(next, running, context) ?? false)) !== false
+    (await runOrReturnSkipReason(next.machine, context.runtime, () => stage.mustWaitForOthers?.(next, running, context) ?? false)) !== false
   );
 }
 
@@ -192,7 +192,7 @@ async function refreshAfterWait(context: RunContext): Promise<void> {
 }
 
 /** Tells an operator who has paused the run ahead of a guest's update command or restart that the time for a rollback keeps running. */
-function withRollbackLimit(error: unknown, { node: machine, steps: [step] }: MachinePlan, context: RunContext): unknown {
+function withRollbackLimit(error: unknown, { machine, steps: [step] }: MachinePlan, context: RunContext): unknown {
   if (!(error instanceof PauseError) || error.code !== 'asked' || !isUnverifiedSinceSnapshot(machine, context.state())) return error;
   if (step === undefined || !allowsAutomaticRollback(getPlannedSettings(step, context).snapshot)) return error;
   const limit = `it can be rolled back automatically only within ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of its snapshot`;
@@ -207,14 +207,14 @@ function withRollbackLimit(error: unknown, { node: machine, steps: [step] }: Mac
  *
  * @throws PauseError if a pause was requested and no other machine is being patched.
  */
-async function mayBegin({ node }: MachinePlan, areOthersRunning: boolean, context: RunContext): Promise<boolean> {
-  if (hasTurnBegun(node, context)) return true;
-  if (!areOthersRunning) await pauseBetweenMachinesIfRequested(node, context);
+async function mayBegin({ machine }: MachinePlan, areOthersRunning: boolean, context: RunContext): Promise<boolean> {
+  if (hasTurnBegun(machine, context)) return true;
+  if (!areOthersRunning) await pauseBetweenMachinesIfRequested(machine, context);
   return (await context.readControlRequest()) !== 'pause-between';
 }
 
 async function findSkipReason(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<Cause | undefined> {
-  const skipReason = await runOrReturnSkipReason(machinePlan.node, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
+  const skipReason = await runOrReturnSkipReason(machinePlan.machine, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
   if (skipReason === undefined || !('why' in skipReason)) return skipReason;
   return { code: 'turn.skipped', headline: skipReason.why, ...omitUndefined({ advice: skipReason.remedy }) };
 }
@@ -231,14 +231,15 @@ function pickNextMachine(
   // A skip or a failure that does not count says nothing about the update, so it does not speed the run up either.
   const uncounted = listFailedMachines(machinePlans, context).filter((node) => !counted.includes(node));
   const tried = [...over].filter(
-    ({ node }) =>
-      !uncounted.includes(node) && !context.state().nodesDone.some((turn) => turn.node === node && turn.isSkippedForFault === true),
+    ({ machine }) =>
+      !uncounted.includes(machine) &&
+      !context.state().nodesDone.some((turn) => turn.machine === machine && turn.isSkippedForFault === true),
   );
   const concurrency = getMachinePatchConcurrency({ over: tried.length, failed: counted.length }, max);
   const waiting = machinePlans.filter((machinePlan) => !over.has(machinePlan) && !running.includes(machinePlan));
   const getKind = (machinePlan: MachinePlan) => getTurnKind(machinePlan, machinePlans, phase, context);
   // A machine whose patching has already begun goes first, and is completed no matter how many other machines have failed.
-  const begun = waiting.find(({ node }) => hasTurnBegun(node, context));
+  const begun = waiting.find(({ machine }) => hasTurnBegun(machine, context));
   const next = begun ?? waiting.find((machinePlan) => getKind(machinePlan) !== 'postponed');
   if (next === undefined || running.length >= (begun === undefined ? concurrency : Math.max(1, concurrency))) return undefined;
   if (running.length === 0) return next;
@@ -261,12 +262,14 @@ function getTurnKind(
 ): EarlyGuestPatchMode {
   if (phase === 'after-nodes') return 'whole';
   const state = context.state();
-  if (hasTurnBegun(machinePlan.node, context)) return isGuestRestartDeferredToNodeReboot(machinePlan.node, state) ? 'split' : 'whole';
-  const verified = new Set(state.nodesDone.flatMap(({ node, rebooted, isCutShort }) => (rebooted && isCutShort !== true ? [node] : [])));
+  if (hasTurnBegun(machinePlan.machine, context)) return isGuestRestartDeferredToNodeReboot(machinePlan.machine, state) ? 'split' : 'whole';
+  const verified = new Set(
+    state.nodesDone.flatMap(({ machine, rebooted, isCutShort }) => (rebooted && isCutShort !== true ? [machine] : [])),
+  );
   const broken = new Set(listFailedMachines(machinePlans, context));
   return chooseEarlyGuestPatchMode(machinePlan, machinePlans, {
-    verified: machinePlans.filter(({ node }) => verified.has(node)),
-    failed: machinePlans.filter(({ node }) => broken.has(node)),
+    verified: machinePlans.filter(({ machine }) => verified.has(machine)),
+    failed: machinePlans.filter(({ machine }) => broken.has(machine)),
   });
 }
 
@@ -280,17 +283,17 @@ export function getMachinePatchConcurrency({ over, failed }: { readonly over: nu
   return Math.max(1, Math.min(rampedUp, max) - failed);
 }
 
-function isDoneInPhase({ node }: MachinePlan, phase: StagePhase, context: RunContext): boolean {
-  if (isMachineFinishedOrSkipped(node, context)) return true;
+function isDoneInPhase({ machine }: MachinePlan, phase: StagePhase, context: RunContext): boolean {
+  if (isMachineFinishedOrSkipped(machine, context)) return true;
   const state = context.state();
-  if (phase === 'after-nodes' || !isGuestRestartDeferredToNodeReboot(node, state)) return false;
-  return getMachinePatchSteps(node, state).upgrade.every(({ id }) => state.steps.get(id)?.status === 'done');
+  if (phase === 'after-nodes' || !isGuestRestartDeferredToNodeReboot(machine, state)) return false;
+  return getMachinePatchSteps(machine, state).upgrade.every(({ id }) => state.steps.get(id)?.status === 'done');
 }
 
 /** Lists the machines whose patching began and then failed. Machines that were skipped are not included. */
 function listFailedMachines(machinePlans: readonly MachinePlan[], context: RunContext): readonly string[] {
-  const names = new Set(machinePlans.map(({ node }) => node).filter((name) => hasTurnBegun(name, context)));
-  return context.state().nodesDone.flatMap(({ node, failed: isFailed }) => (isFailed === true && names.has(node) ? [node] : []));
+  const names = new Set(machinePlans.map(({ machine }) => machine).filter((name) => hasTurnBegun(name, context)));
+  return context.state().nodesDone.flatMap(({ machine, failed: isFailed }) => (isFailed === true && names.has(machine) ? [machine] : []));
 }
 
 /** Every failure counts in a stage without package lists, because nothing would keep its bad update from further machines in the next run. */
@@ -303,7 +306,7 @@ function listCountedFailures(
   const state = context.state();
   const counted = listFailedMachines(machinePlans, context).filter((node) => {
     const turn = findMachinePlan(node, state);
-    if (state.nodesDone.some((done) => done.node === node && done.faultyPool !== undefined)) return false;
+    if (state.nodesDone.some((done) => done.machine === node && done.faultyPool !== undefined)) return false;
     if (stage.refresh === undefined || turn === undefined) return true;
     const hasCommandFailed = hasCommandOfTurnFailed(turn, state);
     return countsTowardsFailureLimit({
@@ -324,13 +327,13 @@ function listCountedFailures(
 }
 
 async function skipMachine(
-  { stage, node }: MachinePlan,
+  { stage, machine }: MachinePlan,
   why: Cause,
   outcome: { readonly failed: true } | { readonly isSkippedForFault: true; readonly isCutShort: true },
   context: RunContext,
 ): Promise<void> {
   const notes = toNoteFields([prefixCause('not started, because ', why)]);
-  await context.record({ type: 'node.done', node, stage, packages: 0, rebooted: false, ...outcome, ...notes });
+  await context.record({ type: 'node.done', machine, stage, packages: 0, rebooted: false, ...outcome, ...notes });
 }
 
 export function hasAnyNodeTurnBegun(context: RunContext): boolean {
@@ -348,44 +351,45 @@ async function runTurn(
   queues: StepQueues,
   context: RunContext,
 ): Promise<void> {
-  const { node } = machinePlan;
-  if (hasMachineUndoStarted(node, context)) return executeUndoSteps(node, context);
+  const { machine } = machinePlan;
+  if (hasMachineUndoStarted(machine, context)) return executeUndoSteps(machine, context);
   if (context.state().guestRollback !== undefined) return beginRequestedRollback(machinePlan, context);
-  if (hasTurnBegun(node, context) && context.state().pauses.length > 0) await stage.admitResumedTurn?.(machinePlan, context);
-  if (!hasTurnBegun(node, context)) {
+  if (hasTurnBegun(machine, context) && context.state().pauses.length > 0) await stage.admitResumedTurn?.(machinePlan, context);
+  if (!hasTurnBegun(machine, context)) {
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
-    await assertTurnMayBegin(node, estimateMachineTurn(steps), context);
-    await context.record({ type: 'steps.planned', wave: buildWaveName('turn', node), steps: insertBaselineBeforeHooks(steps, context) });
+    await assertTurnMayBegin(machine, estimateMachineTurn(steps), context);
+    await context.record({ type: 'steps.planned', wave: buildWaveName('turn', machine), steps: insertBaselineBeforeHooks(steps, context) });
   }
-  await runSteps(getMachinePatchSteps(node, context.state()).upgrade, queues, context);
-  if (isMachineFinishedOrSkipped(node, context)) return;
+  await runSteps(getMachinePatchSteps(machine, context.state()).upgrade, queues, context);
+  if (isMachineFinishedOrSkipped(machine, context)) return;
   // The guest's restart is deferred until its node reboots, which may be hours away. The guest is in service until then, so its "after"
   // hooks run and its silences end now.
-  if (kind === 'split' && isGuestRestartDeferredToNodeReboot(node, context.state()))
-    return warnAboutFailedHooks(await endTurnDisruptions(node, 'success', context), context);
+  if (kind === 'split' && isGuestRestartDeferredToNodeReboot(machine, context.state()))
+    return warnAboutFailedHooks(await endTurnDisruptions(machine, 'success', context), context);
   await planRestartAfterUpgrade(machinePlan, stage, context);
-  const { rest } = getMachinePatchSteps(node, context.state());
-  if (wasVerifiedWithoutRestart(node, context.state()))
-    await context.record({ type: 'steps.planned', wave: buildWaveName('after', node), steps: rest });
+  const { rest } = getMachinePatchSteps(machine, context.state());
+  if (wasVerifiedWithoutRestart(machine, context.state()))
+    await context.record({ type: 'steps.planned', wave: buildWaveName('after', machine), steps: rest });
   await runSteps(rest, queues, context);
-  if (isMachineFinishedOrSkipped(node, context)) return;
+  if (isMachineFinishedOrSkipped(machine, context)) return;
   const restartNotes = await listRestartNotesOfTurn(machinePlan, stage, context);
   // The plan is read again, because further packages may have been admitted during the turn.
-  const admitted = findMachinePlan(node, context.state()) ?? machinePlan;
+  const admitted = findMachinePlan(machine, context.state()) ?? machinePlan;
   await endRejectionsOfVerifiedGuest(admitted, context);
   await endSuccessfulTurn(admitted, restartNotes, context);
 }
 
 /** Once it has its baseline, the turn of `proxroll rollback GUEST` is an undo like that of a failed update. */
-async function beginRequestedRollback({ node, steps }: MachinePlan, context: RunContext): Promise<void> {
+async function beginRequestedRollback({ machine, steps }: MachinePlan, context: RunContext): Promise<void> {
   const baseline = insertBaselineBeforeHooks(steps.slice(0, 1), context);
-  if (!hasTurnBegun(node, context)) await context.record({ type: 'steps.planned', wave: buildWaveName('turn', node), steps: baseline });
-  for (const step of listTurnSteps(node, context.state())) {
+  if (!hasTurnBegun(machine, context))
+    await context.record({ type: 'steps.planned', wave: buildWaveName('turn', machine), steps: baseline });
+  for (const step of listTurnSteps(machine, context.state())) {
     await executeTurnStep(step, context);
-    if (isMachineFinishedOrSkipped(node, context)) return;
+    if (isMachineFinishedOrSkipped(machine, context)) return;
   }
-  await context.record({ type: 'steps.planned', wave: buildWaveName('undo', node), steps: steps.slice(1) });
-  await executeUndoSteps(node, context);
+  await context.record({ type: 'steps.planned', wave: buildWaveName('undo', machine), steps: steps.slice(1) });
+  await executeUndoSteps(machine, context);
 }
 
 /** Executes one machine's steps in order, and stops at the first step that fails. */
@@ -394,21 +398,21 @@ async function runSteps(steps: readonly MachineStep[], { restarts, backups }: St
   try {
     for (const step of steps) {
       const pastRestart = await findPastRestart(step, context);
-      if (isRestartStep(step) && pastRestart === undefined) release = await restarts.acquire(step.node);
+      if (isRestartStep(step) && pastRestart === undefined) release = await restarts.acquire(step.machine);
       if (pastRestart === undefined && (await avoidSuspectUpdate(step, context))) {
-        if (isMachineFinishedOrSkipped(step.node, context)) return;
+        if (isMachineFinishedOrSkipped(step.machine, context)) return;
         release?.();
         release = undefined;
         continue;
       }
       const repeated = listStepsToRepeatBefore(step, context);
-      if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: buildWaveName('again', step.node), steps: repeated });
+      if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: buildWaveName('again', step.machine), steps: repeated });
       for (const due of [...repeated, step]) {
         const stepContext = mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context;
         // A node runs one vzdump at a time, and each backup must see the space that the previous one has left.
         const endBackup = due.backup === undefined ? undefined : await backups.acquire();
         await executeTurnStep(due, stepContext, due === step ? pastRestart : undefined).finally(endBackup);
-        if (isMachineFinishedOrSkipped(step.node, context)) return;
+        if (isMachineFinishedOrSkipped(step.machine, context)) return;
       }
     }
   } finally {
@@ -425,16 +429,20 @@ async function runSteps(steps: readonly MachineStep[], { restarts, backups }: St
 async function avoidSuspectUpdate(step: MachineStep, context: RunContext): Promise<boolean> {
   if (!isUpgradeStep(step) && !isRestartStep(step)) return false;
   const records = await readRecordsBeforeRun(context);
-  const [{ node }, state] = [step, context.state()];
-  const turn = findMachinePlan(node, state);
+  const [{ machine }, state] = [step, context.state()];
+  const turn = findMachinePlan(machine, state);
   if (turn === undefined || getStepStatus(step, state) !== 'waiting') return false;
-  const { rest } = getMachinePatchSteps(node, state);
+  const { rest } = getMachinePatchSteps(machine, state);
   if (isRestartStep(step)) {
     if (findSuspectRestartRisk(turn, records, state) === undefined) return false;
-    await context.record({ type: 'steps.planned', wave: buildWaveName('after', node), steps: rest.filter((one) => !isRestartStep(one)) });
+    await context.record({
+      type: 'steps.planned',
+      wave: buildWaveName('after', machine),
+      steps: rest.filter((one) => !isRestartStep(one)),
+    });
     return true;
   }
-  const cause = hasMachineChanged(node, state) ? undefined : findSuspectUpdateCause(turn, records, state);
+  const cause = hasMachineChanged(machine, state) ? undefined : findSuspectUpdateCause(turn, records, state);
   if (cause === undefined) return false;
   await skipUnchangedTurn(step, cause, context);
   return true;

@@ -15,7 +15,7 @@ import { isGuestRestartDeferredToNodeReboot } from '../turns/turn-steps.ts';
  */
 export async function findPastRestart(step: MachineStep, context: RunContext): Promise<StepCrashRecoveryData | undefined> {
   const state = context.state();
-  if (!isRestartStep(step) || !isGuestRestartDeferredToNodeReboot(step.node, state)) return undefined;
+  if (!isRestartStep(step) || !isGuestRestartDeferredToNodeReboot(step.machine, state)) return undefined;
   const remembered = getStepStatus(step, state) === 'waiting' ? await tryRemember(step, context) : getStepRecoveryData(state, step.id);
   return remembered?.['hasRestarted'] === true ? remembered : undefined;
 }

@@ -13,7 +13,7 @@ import { readTimeline } from '../journal/timeline.ts';
 /** Lists the finished steps that have to run again before this one. */
 export function listStepsToRepeatBefore(next: MachineStep, context: RunContext): readonly MachineStep[] {
   const repeated = [...listPreparationsToRepeat(next, context), ...listBackupsToRepeat(next, context)];
-  return getMachinePatchSteps(next.node, context.state()).upgrade.filter((step) => repeated.some(({ id }) => id === step.id));
+  return getMachinePatchSteps(next.machine, context.state()).upgrade.filter((step) => repeated.some(({ id }) => id === step.id));
 }
 
 /** A crash or a long wait can delay the upgrade as much as a pause. */
@@ -21,8 +21,8 @@ const maxUncheckedBackupMs = 30 * 60_000;
 
 function listBackupsToRepeat(next: MachineStep, context: RunContext): readonly MachineStep[] {
   const state = context.state();
-  if (!isUpgradeStep(next) || hasMachineChanged(next.node, state)) return [];
-  return getMachinePatchSteps(next.node, state).upgrade.filter(({ id, backup }) => {
+  if (!isUpgradeStep(next) || hasMachineChanged(next.machine, state)) return [];
+  return getMachinePatchSteps(next.machine, state).upgrade.filter(({ id, backup }) => {
     const stepState = state.steps.get(id);
     if (backup === undefined || stepState?.status !== 'done') return false;
     const timeline = readTimeline(context);
@@ -37,12 +37,12 @@ function listPreparationsToRepeat(next: MachineStep, context: RunContext): reado
   // A pause undoes nothing while an upgrade or restart is under way.
   const isPending = status === 'waiting' || (status === 'in-flight' && hasStepRole(next, 'preparation'));
   if (!isPending || findStepDefinition(next)?.needsPreparation !== true) return [];
-  const finished = getMachinePatchSteps(next.node, state).upgrade.flatMap((step) => {
+  const finished = getMachinePatchSteps(next.machine, state).upgrade.flatMap((step) => {
     const stepState = state.steps.get(step.id);
     return hasStepRole(step, 'preparation') && stepState?.status === 'done' ? [{ step, startedAtMs: stepState.startedAtMs }] : [];
   });
   const [first] = finished;
-  return first !== undefined && wasBackInServiceSince(next.node, first.startedAtMs, context) ? finished.map(({ step }) => step) : [];
+  return first !== undefined && wasBackInServiceSince(next.machine, first.startedAtMs, context) ? finished.map(({ step }) => step) : [];
 }
 
 function wasBackInServiceSince(server: string, sinceMs: number, context: RunContext): boolean {
@@ -50,7 +50,7 @@ function wasBackInServiceSince(server: string, sinceMs: number, context: RunCont
   const timeline = readTimeline(context);
   if (!pauses.some(({ startedAtMs }) => isAtOrAfter(timeline, startedAtMs, sinceMs))) return false;
   const isForServer = (change: TemporaryChange): boolean =>
-    (change.kind === 'closed' && change.node === server) || (change.kind === 'guest-stopped' && change.onBehalfOf === server);
+    (change.kind === 'closed' && change.machine === server) || (change.kind === 'guest-stopped' && change.onBehalfOf === server);
   return (
     !temporaryChanges.some(isForServer) || returned.some(({ change, atMs }) => isForServer(change) && isAtOrAfter(timeline, atMs, sinceMs))
   );

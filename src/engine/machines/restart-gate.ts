@@ -25,7 +25,7 @@ const retryAfterMs = 20_000;
 export async function readRestartRisks(turn: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<readonly Finding[]> {
   const risks = await readRisksOfStage(turn, stage, context);
   return risks.concat(
-    context.perRun.withheldRestarts?.get(turn.node) ?? [],
+    context.perRun.withheldRestarts?.get(turn.machine) ?? [],
     findSuspectRestartRisk(turn, await readRecordsBeforeRun(context), context.state()) ?? [],
   );
 }
@@ -35,14 +35,16 @@ export function withholdRestart(reason: Finding, { perRun }: RunContext): void {
 }
 
 async function readRisksOfStage(
-  { node, restartRisks, steps: [step] }: MachinePlan,
+  { machine, restartRisks, steps: [step] }: MachinePlan,
   stage: MachinePatchStage,
   context: RunContext,
 ): Promise<readonly Finding[]> {
   if (restartRisks === undefined || step === undefined) return [];
-  const risks = await runOrReturnSkipReason(node, context.runtime, () => stage.readRestartRisks?.(step, context) ?? []);
+  const risks = await runOrReturnSkipReason(machine, context.runtime, () => stage.readRestartRisks?.(step, context) ?? []);
   if (!('why' in risks)) return risks;
-  return [{ check: restartRiskCheck, subject: node, ...describeUnreadableFact(node, `what a restart would cost ${node}`, risks.why) }];
+  return [
+    { check: restartRiskCheck, subject: machine, ...describeUnreadableFact(machine, `what a restart would cost ${machine}`, risks.why) },
+  ];
 }
 
 /** Returns whether the machine may restart now. If it may, the owner is warned of what will not come back by itself. */

@@ -32,33 +32,33 @@ export async function executeTurnStep(step: MachineStep, context: RunContext, re
   try {
     await executeStep(step, context, undefined, remembered);
   } catch (error) {
-    if (error instanceof GuestSkippedError) await endSkippedTurn(step, describeSkip(step.node, error, context), context);
-    else if (error instanceof StepPostponedError) await postponeStep(step, describeSkip(step.node, error, context), context);
-    else await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
+    if (error instanceof GuestSkippedError) await endSkippedTurn(step, describeSkip(step.machine, error, context), context);
+    else if (error instanceof StepPostponedError) await postponeStep(step, describeSkip(step.machine, error, context), context);
+    else await handleMachineFailure(step, toMachineFailure(step.machine, error, context), context);
   }
 }
 
 /** The first change of a turn is its package upgrade, if it has one, so only its `update` command and its restart can come later. */
 async function postponeStep(step: MachineStep, cause: Cause, context: RunContext): Promise<void> {
-  const { id, node } = step;
+  const { id, machine } = step;
   const { headline, evidence = '', advice = '' } = cause;
-  if (!hasMachineChanged(node, context.state())) return skipUnchangedTurn(step, cause, context);
+  if (!hasMachineChanged(machine, context.state())) return skipUnchangedTurn(step, cause, context);
   if (isRestartStep(step)) {
-    withholdRestart({ check: restartRiskCheck, severity: 'blocker', subject: node, headline, evidence, advice }, context);
-    const steps = getMachinePatchSteps(node, context.state()).rest.filter((other) => !isRestartStep(other));
-    return context.record({ type: 'steps.planned', wave: buildWaveName('after', node), steps });
+    withholdRestart({ check: restartRiskCheck, severity: 'blocker', subject: machine, headline, evidence, advice }, context);
+    const steps = getMachinePatchSteps(machine, context.state()).rest.filter((other) => !isRestartStep(other));
+    return context.record({ type: 'steps.planned', wave: buildWaveName('after', machine), steps });
   }
   const left = `its update command was not run, because ${headline}`;
-  await context.record({ type: 'warned', subject: node, headline: left, advice, isRemainingWork: true });
+  await context.record({ type: 'warned', subject: machine, headline: left, advice, isRemainingWork: true });
   await context.record({ type: 'step.done', step: id, how: 'found-done', tookMs: 0, detail: 'not run', commandResult: 'not run' });
 }
 
 /** Deletes the snapshot that the turn may have taken, and ends the turn. */
 export async function skipUnchangedTurn(step: MachineStep, cause: Cause, context: RunContext): Promise<void> {
-  const { upgrade, rest } = getMachinePatchSteps(step.node, context.state());
+  const { upgrade, rest } = getMachinePatchSteps(step.machine, context.state());
   const hasSnapshot = upgrade.some((one) => isStepOfKind(one, 'snapshot') && getStepStatus(one, context.state()) === 'done');
   for (const drop of rest.filter((one) => hasSnapshot && isStepOfKind(one, 'drop-snapshot'))) await executeTurnStep(drop, context);
-  if (!isMachineFinishedOrSkipped(step.node, context)) await endSkippedTurn(step, prefixCause('not updated, because ', cause), context);
+  if (!isMachineFinishedOrSkipped(step.machine, context)) await endSkippedTurn(step, prefixCause('not updated, because ', cause), context);
 }
 
 /** A guest that is being rolled back has already failed. */
@@ -66,8 +66,8 @@ export async function skipDeletedGuests(turns: readonly MachinePlan[], context: 
   for (const step of turns.flatMap(({ steps }) => steps.slice(0, 1)))
     if (
       isGuestGoneAfterPause(step.guest, context) &&
-      !isMachineFinishedOrSkipped(step.node, context) &&
-      !hasMachineUndoStarted(step.node, context)
+      !isMachineFinishedOrSkipped(step.machine, context) &&
+      !hasMachineUndoStarted(step.machine, context)
     )
       await endSkippedTurn(step, { code: 'turn.skipped', headline: 'the guest has been deleted' }, context);
 }
@@ -78,13 +78,13 @@ function describeSkip(machine: string, { code, draft }: GuestSkippedError, conte
 }
 
 async function endSkippedTurn(step: MachineStep, cause: Cause, context: RunContext): Promise<void> {
-  const { node } = step;
+  const { machine } = step;
   // A server has been taken out of service for a backup that freezes it.
-  await revertChangesOfMachine(node, context);
-  await warnAboutFailedHooks(await endTurnDisruptions(node, 'failed', context), context);
+  await revertChangesOfMachine(machine, context);
+  await warnAboutFailedHooks(await endTurnDisruptions(machine, 'failed', context), context);
   await context.record({
     type: 'node.done',
-    node,
+    machine,
     stage: getStepStageName(step),
     packages: 0,
     rebooted: false,

@@ -19,7 +19,7 @@ import { findInstallFailure, listSuspectedUpdates, listTurnUpdates } from '../tu
 export function findSuspectUpdateCause(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): Cause | undefined {
   const suspects = listSuspectsOfTurn(turn, records, state);
   if (suspects.length === 0) return undefined;
-  const advice = rich`to install its other updates before the next run: ${formatMachineRetryCommand(turn.node, state)}`;
+  const advice = rich`to install its other updates before the next run: ${formatMachineRetryCommand(turn.machine, state)}`;
   return {
     code: 'turn.skipped',
     headline: `it has no automatic rollback, and ${describeSuspectUpdates(suspects).join(', and ')}`,
@@ -29,7 +29,7 @@ export function findSuspectUpdateCause(turn: MachinePlan, records: readonly Mach
 
 /** A machine that has already installed a suspect goes on with the old code, which is known to work. */
 export function findSuspectRestartRisk(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): Finding | undefined {
-  return describeSuspectRestart(turn.node, listSuspectsOfTurn(turn, records, state));
+  return describeSuspectRestart(turn.machine, listSuspectsOfTurn(turn, records, state));
 }
 
 /** Two machines that try a version at the same time would both break, so one without automatic rollback waits for the other's verdict. */
@@ -39,8 +39,8 @@ export function mustAwaitVerdict(next: MachinePlan, running: readonly MachinePla
   const untried = new Set(listUpgradedVersions(next).filter((version) => onTrial.has(version)));
   for (const turn of state.plan?.machines ?? []) {
     if (untried.size === 0) return false;
-    if (!running.some(({ node }) => node === turn.node))
-      for (const change of getInstalledPackages(turn.node, state).set.changes) untried.delete(getVersionKey(change));
+    if (!running.some(({ machine }) => machine === turn.machine))
+      for (const change of getInstalledPackages(turn.machine, state).set.changes) untried.delete(getVersionKey(change));
   }
   return untried.size > 0;
 }
@@ -51,23 +51,23 @@ function listUpgradedVersions({ set }: MachinePlan): readonly string[] {
 
 function listSuspectsOfTurn(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): readonly SuspectUpdate[] {
   if (hasAutomaticRollback(turn)) return [];
-  return listHeldSuspects(listTurnUpdates(turn), turn.node, listSuspicionsOfRun(records, state), state.lastAtMs);
+  return listHeldSuspects(listTurnUpdates(turn), turn.machine, listSuspicionsOfRun(records, state), state.lastAtMs);
 }
 
 function listSuspicionsOfRun(records: readonly MachineRecord[], state: RunState): readonly Suspicion[] {
-  const ended = new Map(state.nodesDone.map(({ node, failed }) => [node, failed === true]));
-  const undone = new Set(state.waves.flatMap(({ failed, steps }) => (failed === undefined ? [] : (steps[0]?.node ?? []))));
+  const ended = new Map(state.nodesDone.map(({ machine, failed }) => [machine, failed === true]));
+  const undone = new Set(state.waves.flatMap(({ failed, steps }) => (failed === undefined ? [] : (steps[0]?.machine ?? []))));
   return (state.plan?.machines ?? []).flatMap((turn) => {
-    const { node } = turn;
-    if (!(ended.get(node) ?? undone.has(node))) return [];
-    const isRolledBack = findWave(state, 'undo', node)?.steps.some((step) => isStepOfKind(step, 'roll-back')) === true;
+    const { machine } = turn;
+    if (!(ended.get(machine) ?? undone.has(machine))) return [];
+    const isRolledBack = findWave(state, 'undo', machine)?.steps.some((step) => isStepOfKind(step, 'roll-back')) === true;
     // A guest whose rollback is still in progress is known to be broken too.
-    const versions = ended.has(node)
-      ? (findBlamedVersions(node, wasDamagedBefore(state.run, findMachineRecord(records, node)), state) ?? [])
+    const versions = ended.has(machine)
+      ? (findBlamedVersions(machine, wasDamagedBefore(state.run, findMachineRecord(records, machine)), state) ?? [])
       : (isRolledBack ? listSuspectedUpdates(turn, state) : []).map(getVersionKey);
     if (versions.length === 0) return [];
     const passed = new Set([...listPasses(versions, state).values()].flat());
     const hasInstallationFailed = isRolledBack && findInstallFailure(turn, state, undefined) !== undefined;
-    return toSuspicions(node, { versions, atMs: state.lastAtMs, hasInstallationFailed }, passed);
+    return toSuspicions(machine, { versions, atMs: state.lastAtMs, hasInstallationFailed }, passed);
   });
 }

@@ -34,7 +34,7 @@ import { judgeFailedRollback } from '../outcome/turn-result.ts';
 import { waitForDuration } from '../waiting/wait.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
 import { listPendingRestartNotes } from './late-restart.ts';
-import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import { listVmidsAwaitingStart, getChangedMachine } from '../../model/run/temporary-change.ts';
 import {
   formatCause,
   formatCauseWithoutAdvice,
@@ -51,32 +51,33 @@ import { formatGuestRollbackCommand, toGuestRollbackRequest } from '../../model/
 import { omitUndefined } from '../../model/omit-undefined.ts';
 
 export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly Cause[], context: RunContext): Promise<void> {
-  const { node, stage } = machinePlan;
+  const { machine, stage } = machinePlan;
   // A rejection may have changed the packages since the turn began.
-  const { set } = context.state().plan?.machines?.find((other) => other.node === node) ?? machinePlan;
-  const rebooted = restartNotes.length === 0 && getMachinePatchSteps(node, context.state()).rest.some(isRestartStep);
-  const remainingWork = listRemainingWorkNotes(node, context.state());
+  const { set } = context.state().plan?.machines?.find((other) => other.machine === machine) ?? machinePlan;
+  const rebooted = restartNotes.length === 0 && getMachinePatchSteps(machine, context.state()).rest.some(isRestartStep);
+  const remainingWork = listRemainingWorkNotes(machine, context.state());
   const ranUpdateCommand =
-    findPlannedUpdateCommand(machinePlan) !== undefined && (remainingWork.length === 0 || hasUpdateCommandRunPartly(node, context.state()));
-  const failedUpdate = listTurnSteps(node, context.state()).find(
+    findPlannedUpdateCommand(machinePlan) !== undefined &&
+    (remainingWork.length === 0 || hasUpdateCommandRunPartly(machine, context.state()));
+  const failedUpdate = listTurnSteps(machine, context.state()).find(
     (step) => isStepOfKind(step, 'update-app') && hasUpdateCommandFailed(step, context.state()),
   );
-  const doubt = findDoubt(node, context.state());
-  const unverified = failedUpdate ?? (doubt && listTurnSteps(node, context.state()).find((step) => isStepOfKind(step, 'prove')));
+  const doubt = findDoubt(machine, context.state());
+  const unverified = failedUpdate ?? (doubt && listTurnSteps(machine, context.state()).find((step) => isStepOfKind(step, 'prove')));
   const left = [
     ...(doubt === undefined ? [] : [describeDoubt(doubt)]),
     ...remainingWork,
     ...(unverified === undefined ? [] : await listFailureNotes(unverified, context)),
     ...restartNotes,
   ];
-  const rejected = listRejectedInstallNotes(node, context.state());
+  const rejected = listRejectedInstallNotes(machine, context.state());
   const hasFailed = failedUpdate !== undefined || rejected.length > 0;
-  const hookFailures = await endMachineDisruptions(node, hasFailed ? 'failed' : 'success', context);
+  const hookFailures = await endMachineDisruptions(machine, hasFailed ? 'failed' : 'success', context);
   await context.record({
     type: 'node.done',
-    node,
+    machine,
     stage,
-    packages: set === undefined ? 0 : withAddedPackages(set, node, context.state()).changes.length,
+    packages: set === undefined ? 0 : withAddedPackages(set, machine, context.state()).changes.length,
     rebooted,
     ...(ranUpdateCommand ? { ranUpdateCommand } : {}),
     ...toNoteFields([...hookFailures, ...rejected, ...left]),
@@ -100,13 +101,13 @@ export async function executeMachineStep(step: MachineStep, context: RunContext)
   try {
     await executeStep(step, context);
   } catch (error) {
-    await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
+    await handleMachineFailure(step, toMachineFailure(step.machine, error, context), context);
   }
 }
 
 /** Returns true if this machine has already been patched, has failed or was skipped in this run. */
 export function isMachineFinishedOrSkipped(machine: string, context: RunContext): boolean {
-  return context.state().nodesDone.some(({ node }) => node === machine);
+  return context.state().nodesDone.some(({ machine: title }) => title === machine);
 }
 
 /**
@@ -115,12 +116,13 @@ export function isMachineFinishedOrSkipped(machine: string, context: RunContext)
  */
 export async function handleMachineFailure(step: MachineStep, error: PauseError, context: RunContext): Promise<void> {
   const hostFault = await findHostFault(step, context);
-  const reason = hostFault === undefined ? toFailureReason(step.node, error, context) : toHostFaultReason(step, error, hostFault, context);
+  const reason =
+    hostFault === undefined ? toFailureReason(step.machine, error, context) : toHostFaultReason(step, error, hostFault, context);
   const failure = { code: error.code, reason, isHostFault: hostFault !== undefined };
   const effect = judgeFailedRestart(step, error, context);
   if (effect !== undefined) await context.record({ type: 'step.abandoned', step: step.id, effect });
   if (effect === 'none' && (await postponeLockedRestart(step, reason, context))) return;
-  const undo = await runOrReturnSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
+  const undo = await runOrReturnSkipReason<MachineUndoPlan | undefined>(step.machine, context.runtime, () =>
     findStage(step, context)?.undo?.(step, failure, context),
   );
   const rollsBack = undo !== undefined && 'steps' in undo && undo.steps.some((undoStep) => isStepOfKind(undoStep, 'roll-back'));
@@ -142,13 +144,13 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
   const { steps, undone } = undo;
   const { advice: _advice, ...why } = toCause(error.code, reason, error.draft.symptoms);
   const failed = { why: String(formatCause(why)), undone: String(formatCause(undone)), causes: [why, undone] } as const;
-  await context.record({ type: 'steps.planned', wave: buildWaveName('undo', step.node), steps, failed });
-  await executeUndoSteps(step.node, context);
+  await context.record({ type: 'steps.planned', wave: buildWaveName('undo', step.machine), steps, failed });
+  await executeUndoSteps(step.machine, context);
 }
 
 /** A host that cannot be asked excuses nothing. */
 async function findHostFault(step: MachineStep, context: RunContext): Promise<PoolFault | undefined> {
-  const found = await runOrReturnSkipReason(step.node, context.runtime, async () => ({
+  const found = await runOrReturnSkipReason(step.machine, context.runtime, async () => ({
     fault: await findStage(step, context)?.findHostFault?.(step, context),
   }));
   return 'fault' in found ? found.fault : undefined;
@@ -156,26 +158,26 @@ async function findHostFault(step: MachineStep, context: RunContext): Promise<Po
 
 /** The fault of the host comes first, because it also affects other guests, and nothing can be repaired while it lasts. */
 function toHostFaultReason(step: MachineStep, error: PauseError, { why, remedy }: PoolFault, context: RunContext): PauseReason {
-  const { headline, evidence, advice } = toFailureReason(step.node, error, context);
+  const { headline, evidence, advice } = toFailureReason(step.machine, error, context);
   return {
     headline: `${why}, which is no fault of the update: ${headline}`,
     evidence,
-    advice: rich`${remedy}; then ${isStepOfKind(step, 'prove') ? `restart ${step.node}` : advice}`,
+    advice: rich`${remedy}; then ${isStepOfKind(step, 'prove') ? `restart ${step.machine}` : advice}`,
   };
 }
 
 /** A long backup is no failure of its guest. The turn goes on without the restart, unless a further change depends on it. */
 async function postponeLockedRestart(restart: MachineStep, reason: PauseReason, context: RunContext): Promise<boolean> {
-  const { node } = restart;
-  const steps = getMachinePatchSteps(node, context.state()).rest.filter((step) => !isRestartStep(step));
+  const { machine } = restart;
+  const steps = getMachinePatchSteps(machine, context.state()).rest.filter((step) => !isRestartStep(step));
   if (findStage(restart, context)?.hasLockWaitTimedOut?.(restart, context) !== true || steps.some(isUpgradeStep)) return false;
   await context.record({
     type: 'warned',
-    subject: node,
+    subject: machine,
     headline: formatCauseWithoutAdvice(reason),
     advice: 'restart it once the lock has ended',
   });
-  await context.record({ type: 'steps.planned', wave: buildWaveName('after', node), steps });
+  await context.record({ type: 'steps.planned', wave: buildWaveName('after', machine), steps });
   return true;
 }
 
@@ -243,10 +245,10 @@ export function mayWithdrawRollback(machine: string, context: RunContext): boole
 
 /** The guest may have passed its verification with the update too, so only a rollback that was seen counts. */
 async function endRequestedRollback(last: MachineStep, { notes }: FailureConclusion, context: RunContext): Promise<void> {
-  const { node } = last;
+  const { machine } = last;
   if (!isRolledBackToSnapshot(last, context.state())) {
     const headline = 'it was started in the middle of its rollback, and may still have the update';
-    const unseen: Cause = { code: 'turn.interrupted', headline, advice: formatRetryCommand(node, context) };
+    const unseen: Cause = { code: 'turn.interrupted', headline, advice: formatRetryCommand(machine, context) };
     return endFailedTurn(last, { notes: [unseen, ...notes] }, context);
   }
   // The notes say how to retrieve the discarded data. As notes of the turn, they would count as remaining work.
@@ -254,12 +256,12 @@ async function endRequestedRollback(last: MachineStep, { notes }: FailureConclus
     notes.flatMap((note) => note.advice ?? []),
     '; ',
   );
-  if (notes[0] !== undefined) await context.record({ type: 'warned', subject: node, headline: notes[0].headline, advice });
-  const doubt = findDoubt(node, context.state());
-  const hookFailures = await endMachineDisruptions(node, 'success', context);
+  if (notes[0] !== undefined) await context.record({ type: 'warned', subject: machine, headline: notes[0].headline, advice });
+  const doubt = findDoubt(machine, context.state());
+  const hookFailures = await endMachineDisruptions(machine, 'success', context);
   await context.record({
     type: 'node.done',
-    node,
+    machine,
     stage: getStepStageName(last),
     packages: 0,
     rebooted: true,
@@ -270,7 +272,7 @@ async function endRequestedRollback(last: MachineStep, { notes }: FailureConclus
 
 async function concludeFailure(step: MachineStep, code: PauseError['code'] | undefined, context: RunContext): Promise<FailureConclusion> {
   const conclusion = await runOrReturnSkipReason<FailureConclusion>(
-    step.node,
+    step.machine,
     context.runtime,
     () => findStage(step, context)?.concludeFailure?.(step, code, context) ?? { notes: [] },
   );
@@ -300,7 +302,9 @@ export function revertChangesOfMachine(machine: string, context: RunContext): Pr
   const changes = context
     .state()
     .temporaryChanges.filter((change) =>
-      ['title' in change ? change.title : change.node, 'onBehalfOf' in change ? change.onBehalfOf : undefined].includes(machine),
+      ['title' in change ? change.title : getChangedMachine(change), 'onBehalfOf' in change ? change.onBehalfOf : undefined].includes(
+        machine,
+      ),
     );
   return revertTemporaryChanges(changes, context);
 }
@@ -315,22 +319,22 @@ async function endFailedTurn(
   context: RunContext,
   isReachable = true,
 ): Promise<void> {
-  const { node } = step;
-  await revertChangesOfMachine(node, context);
-  const { extent, set } = getInstalledPackages(node, context.state());
+  const { machine } = step;
+  await revertChangesOfMachine(machine, context);
+  const { extent, set } = getInstalledPackages(machine, context.state());
   const packages = set.changes.length;
-  const rebooted = getRestartStatus(node, context.state()) !== 'waiting';
+  const rebooted = getRestartStatus(machine, context.state()) !== 'waiting';
   // A half-upgraded machine must be repaired before anybody restarts it.
   const isFullyUpgraded = extent === 'all' || (extent === 'none' && isStepOfKind(step, 'update-app'));
   const restartNotes = isReachable && isFullyUpgraded && !rebooted ? await listRestartNotesAfterFailure(step, context) : [];
   const left = [
     ...notes.filter((note) => formatCause(note) !== ''),
     ...restartNotes,
-    ...(await endMachineDisruptions(node, 'failed', context)),
+    ...(await endMachineDisruptions(machine, 'failed', context)),
   ];
   await context.record({
     type: 'node.done',
-    node,
+    machine,
     stage: getStepStageName(step),
     packages,
     rebooted,
@@ -340,12 +344,12 @@ async function endFailedTurn(
     ...toNoteFields(left),
   });
   // Such a run ends right after the guest's start, and the inspection that follows it would still find the guest listed as stopped.
-  const outcome = judgeFailedRollback(node, context.state());
+  const outcome = judgeFailedRollback(machine, context.state());
   if (outcome === 'started' || outcome === 'started-unchanged') await waitForDuration(guestStatusLagMs, context);
 }
 
 async function listRestartNotesAfterFailure(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
-  const machinePlan = context.state().plan?.machines?.find(({ node }) => node === step.node);
+  const machinePlan = context.state().plan?.machines?.find(({ machine }) => machine === step.machine);
   const stage = findStage(step, context);
   return machinePlan === undefined || stage === undefined ? [] : listPendingRestartNotes(machinePlan, stage, context);
 }
@@ -361,7 +365,7 @@ function describeDoubt({ headline, advice }: Pick<PauseReason, 'headline' | 'adv
 /** Describes what the stage leaves in place for a machine whose turn was not completed, such as its snapshot. */
 export async function listFailureNotes(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const notes = await runOrReturnSkipReason(
-    step.node,
+    step.machine,
     context.runtime,
     () => findStage(step, context)?.afterFailure?.(step, context) ?? [],
   );

@@ -45,7 +45,7 @@ export function hasRunFailures({ nodesDone, unhealthy = [] }: FailureFacts): boo
 
 export function getTurnOutcome(turn: EndedTurn, state: TurnFacts): TurnOutcome {
   if (hasTurnFailed(turn)) return 'failed';
-  if (isUnhealthyAtEnd(turn.node, state)) return 'unhealthy';
+  if (isUnhealthyAtEnd(turn.machine, state)) return 'unhealthy';
   if (wasTurnSkipped(turn, state)) return 'skipped';
   if (listRemainingMachineWork(turn).length > 0) return 'work-remaining';
   // Without remaining work, a note can only say that the machine needed nothing when the run reached it.
@@ -70,5 +70,5 @@ export function wasTurnSkipped(turn: EndedTurn, state: TurnFacts): boolean {
 
 /** Returns true if the turn ended a node's manual maintenance. Such a turn installs nothing, which does not mean that it was skipped. */
 export function wasReturnedToService(turn: EndedTurn, { manualNode, drainedAtMs }: TurnFacts): boolean {
-  return turn.node === manualNode && drainedAtMs !== undefined && !hasTurnFailed(turn);
+  return turn.machine === manualNode && drainedAtMs !== undefined && !hasTurnFailed(turn);
 }

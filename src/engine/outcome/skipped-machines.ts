@@ -23,6 +23,6 @@ export function findNodeAwaitedForRestart({ subject, upToDate, onlyNeedsRestart 
   const nodes = (state.plan?.nodePlans ?? []).flatMap((plan) =>
     listDisruptedGuests(plan).some(({ title }) => title === subject) ? plan.node : [],
   );
-  const isRestarted = state.nodesDone.some((turn) => nodes.includes(turn.node) && !hasTurnFailed(turn) && !wasTurnSkipped(turn, state));
+  const isRestarted = state.nodesDone.some((turn) => nodes.includes(turn.machine) && !hasTurnFailed(turn) && !wasTurnSkipped(turn, state));
   return isRestarted ? undefined : nodes[0];
 }

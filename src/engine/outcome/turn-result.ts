@@ -14,7 +14,7 @@ import { findWave } from '../journal/turn-waves.ts';
 /** Returns `undefined` if the run did not get to the machine. */
 export function judgeTurn(machine: string, state: RunState): TurnResult | undefined {
   if (isUnhealthyAtEnd(machine, state)) return 'damaged';
-  const turn = state.nodesDone.find(({ node }) => node === machine);
+  const turn = state.nodesDone.find(({ machine: title }) => title === machine);
   const steps = listSteps(machine, state);
   const undo = findWave(state, 'undo', machine)?.steps;
   // An undo only drops the snapshot if the upgrade has failed before it installed anything.
@@ -46,7 +46,7 @@ export function judgeTurn(machine: string, state: RunState): TurnResult | undefi
  */
 export function judgeFailedRollback(machine: string, state: RunState): FailedRollbackOutcome | undefined {
   const { guestRollback: rollback, nodesDone, returned, temporaryChanges } = state;
-  const hasFailed = nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn));
+  const hasFailed = nodesDone.some((turn) => turn.machine === machine && hasTurnFailed(turn));
   if (rollback?.title !== machine || !hasFailed || wasRolledBack(machine, state)) return undefined;
   const { vmid } = rollback.guest;
   const { change, gone, keptRunning } =
@@ -59,7 +59,7 @@ export function judgeFailedRollback(machine: string, state: RunState): FailedRol
 }
 
 function listSteps(machine: string, state: RunState): readonly StepState[] {
-  return [...state.steps.values(), ...state.droppedSteps].filter(({ step }) => step.node === machine);
+  return [...state.steps.values(), ...state.droppedSteps].filter(({ step }) => step.machine === machine);
 }
 
 function hasBegunChange(known: StepState): boolean {

@@ -37,7 +37,11 @@ export function listUnpatchedCauses(state: RunState): readonly UnpatchedCauses[]
   const all = [
     ...listLostSecurityUpdates(state),
     ...state.nodesDone.flatMap((turn) =>
-      listRemainingCauses(turn).map((cause) => ({ subject: turn.node, causes: [cause], preventsSuccess: hasTurnLeftFault(turn, state) })),
+      listRemainingCauses(turn).map((cause) => ({
+        subject: turn.machine,
+        causes: [cause],
+        preventsSuccess: hasTurnLeftFault(turn, state),
+      })),
     ),
     ...(state.unhealthy ?? []).map((problem) => ({ subject: problem.subject, causes: listProblemCauses(problem), preventsSuccess: true })),
     ...listSkippedMachines(state)
@@ -62,11 +66,11 @@ function isHeldUpByReservation(subject: string, { plan, nodesDone }: RunState): 
 
 /** An `update` command that declines counts even if packages were installed, because no update status shows the outdated application. */
 function hasTurnLeftFault(turn: MachinePatchOutcome, state: RunState): boolean {
-  if (findNodeLimit(state, turn.node) !== undefined) return true;
+  if (findNodeLimit(state, turn.machine) !== undefined) return true;
   // No later run will do this reboot, and nobody has watched this one skip it.
-  const rebootWave = findWave(state, 'after', turn.node);
+  const rebootWave = findWave(state, 'after', turn.machine);
   if (state.trigger === 'timer' && rebootWave?.lacksShutdownPolicy === true) return true;
-  return hasTurnFailed(turn) || turn.isSkippedForFault === true || listRemainingWorkNotes(turn.node, state).length > 0;
+  return hasTurnFailed(turn) || turn.isSkippedForFault === true || listRemainingWorkNotes(turn.machine, state).length > 0;
 }
 
 /** A reason that is not known to be harmless counts as a fault. */
@@ -99,14 +103,14 @@ export function isSuccessOfSchedule(state: RunState): boolean {
 }
 
 export function hasRefreshFailed(machine: string, state: RunState): boolean {
-  return listRefreshSteps(state).some(({ id, node }) => node === machine && state.steps.get(id)?.status !== 'done');
+  return listRefreshSteps(state).some(({ id, machine: title }) => title === machine && state.steps.get(id)?.status !== 'done');
 }
 
 /** The download of a guest or other machine comes before its first change, so a retry disrupts nothing twice. */
 export function hasDownloadFailed(machine: string, { droppedSteps, nodesDone }: RunState): boolean {
   return (
-    droppedSteps.some(({ step }) => step.node === machine && (step.kind === 'guests:fetch' || step.kind === 'machines:fetch')) &&
-    nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn) && turn.packages === 0)
+    droppedSteps.some(({ step }) => step.machine === machine && (step.kind === 'guests:fetch' || step.kind === 'machines:fetch')) &&
+    nodesDone.some((turn) => turn.machine === machine && hasTurnFailed(turn) && turn.packages === 0)
   );
 }
 
@@ -126,6 +130,6 @@ export function hasEveryRefreshFailed(state: RunState): boolean {
   return (
     refreshes.length > 0 &&
     refreshes.every(({ id }) => steps.get(id)?.status !== 'done') &&
-    nodesDone.every((turn) => refreshes.some(({ node }) => node === turn.node))
+    nodesDone.every((turn) => refreshes.some(({ machine }) => machine === turn.machine))
   );
 }

@@ -10,7 +10,7 @@ import {
 } from './unpatched-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
-import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
+import { isSkippedAsUpToDate, listPlannedMachines } from '../../model/plan/plan.ts';
 import { hasTurnFailed, wasTurnSkipped } from './outcome.ts';
 import { listSkippedMachines } from './skipped-machines.ts';
 
@@ -26,7 +26,7 @@ export function findEarliestRetryMs(state: RunState): number {
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
     return 0;
   if (state.plan?.skippedMachines.some(({ hasApprovedWork }) => hasApprovedWork) === true) return 0;
-  if (hasEveryRefreshFailed(state) || state.nodesDone.some(({ node }) => hasDownloadFailed(node, state))) return 0;
+  if (hasEveryRefreshFailed(state) || state.nodesDone.some(({ machine }) => hasDownloadFailed(machine, state))) return 0;
   const limits = listUnpatchedMachines(state).flatMap(({ subject, preventsSuccess }) =>
     preventsSuccess ? (findNodeLimit(state, subject) ?? []) : [],
   );
@@ -36,7 +36,7 @@ export function findEarliestRetryMs(state: RunState): number {
 /** Lists the machines that wait for the schedule's next start. That includes one whose update has failed, which a retry would disrupt again. */
 export function listCompletedMachines(state: RunState): readonly string[] {
   const turns = state.nodesDone.filter((turn) =>
-    hasTurnFailed(turn) ? !hasFetchFailed(turn.node, state) : !wasTurnSkipped(turn, state) && turn.hasOutdatedCeph !== true,
+    hasTurnFailed(turn) ? !hasFetchFailed(turn.machine, state) : !wasTurnSkipped(turn, state) && turn.hasOutdatedCeph !== true,
   );
   const skips = listSkippedMachines(state).filter(
     (skip) => skip.isReserved !== true && !hasRefreshFailed(skip.subject, state) && (isSkippedAsUpToDate(skip) || isSkipExpected(skip)),
@@ -44,7 +44,7 @@ export function listCompletedMachines(state: RunState): readonly string[] {
   const limited = state.nodeLimits?.flatMap(({ nodes }) => nodes) ?? [];
   return [
     ...(state.completedMachines ?? []),
-    ...turns.flatMap(({ node }) => (limited.includes(node) ? [] : node)),
+    ...turns.flatMap(({ machine }) => (limited.includes(machine) ? [] : machine)),
     ...skips.map(({ subject }) => subject),
     ...limited.filter((node) => findNodeLimit(state, node)?.isLasting === true),
   ];
@@ -52,10 +52,11 @@ export function listCompletedMachines(state: RunState): readonly string[] {
 
 /** Lists the machines of the run's plan that a retry would include. */
 export function listDueMachines(state: RunState): readonly string[] {
-  const { nodePlans = [], machines = [], skippedMachines = [] } = state.plan ?? {};
-  const turns = state.plan === undefined ? [] : [...nodePlans, ...machines, ...state.nodesDone];
+  const { plan, nodesDone } = state;
+  if (plan === undefined) return [];
+  const turns = [...listPlannedMachines(plan), ...nodesDone.map(({ machine }) => machine)];
   const completed = new Set(listCompletedMachines(state));
-  return [...turns.map(({ node }) => node), ...skippedMachines.map(({ subject }) => subject)].filter((title) => !completed.has(title));
+  return [...turns, ...plan.skippedMachines.map(({ subject }) => subject)].filter((title) => !completed.has(title));
 }
 
 /** Only the checks show an obstacle before the drain. A retry for any other might restart the same guests in every window. */

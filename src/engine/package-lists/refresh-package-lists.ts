@@ -46,7 +46,7 @@ export async function refreshPackageLists(
   // machine.
   const targets = [
     ...nodes.map((target) => ({ target, machine: target.on.name, severity: 'blocker' as const })),
-    ...others.flatMap(getStageResultsOrEmpty).map((target) => ({ target, machine: target.step.node, severity: 'warning' as const })),
+    ...others.flatMap(getStageResultsOrEmpty).map((target) => ({ target, machine: target.step.machine, severity: 'warning' as const })),
   ].filter(({ machine }) => !recent.some((refresh) => refresh.machine === machine));
   if (targets.length > 0) onBegin(targets.length);
   const records = await readMachineRecords(runtime.ports.store, cluster);

@@ -2,7 +2,7 @@
 import { hasLeftCluster, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import { toNoteFields, toRemark } from '../../model/run/cause.ts';
 import type { RunEvent } from '../../model/run/event.ts';
-import { formatRevertCommand, type TemporaryChange } from '../../model/run/temporary-change.ts';
+import { formatRevertCommand, type TemporaryChange, getChangedMachine } from '../../model/run/temporary-change.ts';
 import { rich } from '../../model/text/rich-text.ts';
 import type { RunContext } from '../context/run-context.ts';
 
@@ -18,8 +18,14 @@ export async function endTurnsOfRemovedNodes(
   const isRemoved = (node: string): boolean => hasLeftCluster(cluster, node);
   for (const change of state().temporaryChanges) for (const event of closeChange(change, isRemoved)) await record(event);
   for (const { node } of state().plan?.nodePlans ?? [])
-    if (isRemoved(node) && state().nodesDone.every((turn) => turn.node !== node))
-      await record({ type: 'node.done', node, packages: 0, rebooted: false, ...toNoteFields([toRemark('it has left the cluster')]) });
+    if (isRemoved(node) && state().nodesDone.every((turn) => turn.machine !== node))
+      await record({
+        type: 'node.done',
+        machine: node,
+        packages: 0,
+        rebooted: false,
+        ...toNoteFields([toRemark('it has left the cluster')]),
+      });
 }
 
 function closeChange(change: TemporaryChange, isRemoved: (node: string) => boolean): readonly RunEvent[] {
@@ -34,7 +40,7 @@ function closeChange(change: TemporaryChange, isRemoved: (node: string) => boole
     }));
     return isRemoved(change.node) ? [...warnings, closed] : [];
   }
-  if (!('vmid' in change)) return localKinds.includes(change.kind) && isRemoved(change.node) ? [closed] : [];
+  if (!('vmid' in change)) return localKinds.includes(change.kind) && isRemoved(getChangedMachine(change)) ? [closed] : [];
   const { title, home } = change;
   if (change.kind === 'guest-moved' && !isRemoved(change.to)) return isRemoved(home) ? [{ ...closed, staysOn: change.to }] : [];
   if (change.kind === 'ha-moved') return isRemoved(home) ? [closed] : [];

@@ -24,8 +24,8 @@ export function findReservation(state: RunState): Reservation | undefined {
     changedNodes: listChangedNodes(state),
     unverifiedNodes: listUnverifiedNodes(state),
     openTurns: (plan?.machines ?? [])
-      .map(({ node }) => node)
-      .filter((title) => hasWave({ waves }, 'turn', title) && nodesDone.every(({ node }) => node !== title)),
+      .map(({ machine }) => machine)
+      .filter((title) => hasWave({ waves }, 'turn', title) && nodesDone.every(({ machine }) => machine !== title)),
     movingVmids: listActiveGuestMoves(state).map(({ vmid }) => vmid),
     temporaryChanges: state.temporaryChanges,
   });

@@ -31,7 +31,7 @@ export function awaitsLateNode(state: RunState): boolean {
 
 export function findSilentHost(state: RunState): string | undefined {
   if (state.phase !== 'paused') return undefined;
-  return state.paused?.code === 'host.silent' ? state.paused.suspects?.[0] : findOverdueReboot(state)?.node;
+  return state.paused?.code === 'host.silent' ? state.paused.suspects?.[0] : findOverdueReboot(state)?.machine;
 }
 
 /** Returns true if the node has booted the intended kernel and joined a quorate cluster. The resumed run verifies the rest. */

@@ -41,7 +41,8 @@ export function chooseEarlyGuestPatchMode(
 ): EarlyGuestPatchMode {
   const untried = new Set(listUpdates(machinePlan));
   for (const update of verified.flatMap(listUpdates)) untried.delete(update);
-  const sharesUntried = (other: MachinePlan) => other.node !== machinePlan.node && listUpdates(other).some((update) => untried.has(update));
+  const sharesUntried = (other: MachinePlan) =>
+    other.machine !== machinePlan.machine && listUpdates(other).some((update) => untried.has(update));
   if (hasStep(machinePlan, 'restart')) return early.some(sharesUntried) ? 'whole' : 'split';
   // A guest without a planned restart cannot be the canary for an update.
   return failed.some(sharesUntried) ? 'postponed' : 'split';

@@ -82,7 +82,7 @@ export async function planMachines(
   const results = planned.map((result) => ('subject' in result ? { machines: [], skippedMachines: [result] } : result));
   const machines = results
     .flatMap((result) => result.machines)
-    .filter(({ node }) => isWanted(node))
+    .filter(({ machine }) => isWanted(machine))
     .map((machine) => markMachineWithHooks(machine, plan, cluster, config));
   return {
     machines: markGuestsToPatchBeforeNodes(machines, plan).map((machine) => withDisruptedGuests(machine, plan, cluster, config)),
@@ -97,7 +97,7 @@ async function planStage(stage: MachinePatchStage, runtime: Runtime, cluster: Cl
   const planned = await stage.plan(runtime, cluster);
   const limit = runtime.config.nodeLimits?.find(({ skips }) => skips === 'all');
   if (limit === undefined || stage.affectsNodes !== true) return planned;
-  const skipped = planned.machines.map(({ node }) => ({ subject: node, why: limit.headline, remedy: cmd`proxroll check` }));
+  const skipped = planned.machines.map(({ machine }) => ({ subject: machine, why: limit.headline, remedy: cmd`proxroll check` }));
   return { machines: [], skippedMachines: [...planned.skippedMachines, ...skipped] };
 }
 

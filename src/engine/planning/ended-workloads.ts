@@ -46,7 +46,7 @@ export async function findEndedWorkloads(plan: Plan, cluster: ClusterState, runt
 /** Returns `undefined` for a machine that proxroll may not or cannot enter. */
 function findHost({ title, vmid }: PlannedInterruption, cluster: ClusterState, { config }: Runtime): Host | undefined {
   if (vmid === undefined) {
-    const access = getMachineSshTarget(config, { node: title });
+    const access = getMachineSshTarget(config, { machine: title });
     return access.ssh && { name: title, own: false, ...access };
   }
   const guest = valueOrDefault(cluster.guests, []).find((other) => other.vmid === vmid);

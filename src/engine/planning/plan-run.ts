@@ -56,7 +56,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const { config, ports } = runtime;
   const state = context.state();
   const { run, only } = state;
-  const plan = await buildFullPlan(runtime, cluster, only, new Set(state.nodesDone.map(({ node }) => node)));
+  const plan = await buildFullPlan(runtime, cluster, only, new Set(state.nodesDone.map(({ machine }) => machine)));
   const findings = [
     ...runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true, accepted: listAcceptedIds(state) }),
     ...(await listShortWindowFindings(plan, runtime, run)),

@@ -14,7 +14,7 @@ export async function recordPlanning<T extends object>(
     ...stage,
     plan: async (...parameters) => {
       const planned = await stage.plan(...parameters);
-      selections.set(stage.name, { patched: planned.machines.map(({ node }) => node), skipped: planned.skippedMachines });
+      selections.set(stage.name, { patched: planned.machines.map(({ machine }) => machine), skipped: planned.skippedMachines });
       return planned;
     },
   }));

@@ -23,6 +23,7 @@ import { addPostponedWork } from './postponed-work.ts';
 import { addTakenBackWork, forgetUndoneRuns } from './requested-rollback.ts';
 import { updateUnfinishedRollback } from './unfinished-rollback.ts';
 import { isMadeUpName } from '../../model/records/guest-fingerprint.ts';
+import { listPlannedMachines } from '../../model/plan/plan.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
@@ -53,7 +54,7 @@ const runUpdates: readonly RunUpdate[] = [
 
 /** Of a run that has not ended, this adds the turns that have. Other runs may work on the same machines before it goes on. */
 export function applyRunToRecords(records: readonly MachineRecord[], state: RunState): readonly MachineRecord[] {
-  const ended = new Set(state.nodesDone.map(({ node }) => node));
+  const ended = new Set(state.nodesDone.map(({ machine }) => machine));
   for (const { title, includedTurns } of records) if (includedTurns?.[state.run] !== undefined) ended.delete(title);
   const all = isRunOver(state) || ended.size > 0 ? addMachinesOfRun(records, state) : records;
   return all.map((record) => {
@@ -83,7 +84,7 @@ export function applyRunToRecord(record: MachineRecord, state: RunState): Machin
 /** The machines that a run with a damaged journal had planned are unverified, because nothing shows how it left them. */
 export function applyDamagedRun(records: readonly MachineRecord[], readable: RunState): readonly MachineRecord[] {
   const { run, plan, lastAtMs } = readable;
-  const planned = [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])].map(({ node }) => node);
+  const planned = listPlannedMachines(plan);
   return addMachinesOfRun(records, readable).map((record) => {
     const { title, isGone, gapAtMs = -1 } = record;
     if (isGone === true || !planned.includes(title) || gapAtMs >= lastAtMs || findDamagingTurn(record) !== undefined) return record;
@@ -100,12 +101,13 @@ export function applyDamagedRun(records: readonly MachineRecord[], readable: Run
 function addMachinesOfRun(records: readonly MachineRecord[], state: RunState): readonly MachineRecord[] {
   const { plan, nodesDone, guests, unhealthy = [] } = state;
   const titles = new Set([
-    ...[...(plan?.nodePlans ?? []), ...(plan?.machines ?? []), ...nodesDone].map(({ node }) => node),
+    ...listPlannedMachines(plan),
+    ...nodesDone.map(({ machine }) => machine),
     ...[...(plan?.skippedMachines ?? []), ...unhealthy].map(({ subject }) => subject),
     ...guests.flatMap(({ title, mayStop }) => (mayStop === true ? title : [])),
     ...[...listGuestsLeftStopped(state), ...listGuestsLeftWithoutAutostart(state)].map(({ title }) => title),
   ]);
-  const uids = new Map(plan?.machines?.map(({ node, steps }) => [node, steps[0]?.guestUid]));
+  const uids = new Map(plan?.machines?.map(({ machine, steps }) => [machine, steps[0]?.guestUid]));
   return addMachines(records, [...titles], uids);
 }
 
@@ -129,7 +131,7 @@ export function addMachines(
 function updateLastTurn(record: MachineRecord, state: RunState): MachineRecord {
   const result = judgeTurn(record.title, state);
   if (result === undefined || result === 'skipped') return record;
-  const atMs = state.nodesDone.find(({ node }) => node === record.title)?.atMs ?? state.lastAtMs;
+  const atMs = state.nodesDone.find(({ machine }) => machine === record.title)?.atMs ?? state.lastAtMs;
   return { ...record, lastTurn: { run: state.run, atMs, result } };
 }
 

@@ -7,7 +7,7 @@ export function updateFailedDrain(record: MachineRecord, state: RunState): Machi
   const { failedDrain: _earlier, ...rest } = record;
   const failedDrain = findFailedDrain(record.title, state);
   if (failedDrain !== undefined) return { ...rest, failedDrain };
-  return state.nodesDone.some(({ node, rebooted }) => node === record.title && rebooted) ? rest : record;
+  return state.nodesDone.some(({ machine, rebooted }) => machine === record.title && rebooted) ? rest : record;
 }
 
 export function findFailedDrain(node: string, { nodeLimits, beganAtMs, completedMachines }: RunState): FailedDrain | undefined {

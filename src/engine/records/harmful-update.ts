@@ -51,9 +51,9 @@ export function listPasses(versions: readonly string[], state: RunState): Map<st
       .map(getVersionKey)
       .filter((version) => versions.includes(version));
     // A machine whose restart is still due has passed with the old code, which shows only that the versions can be installed.
-    const isUntried = !hasInstallationFailed && hasLeftRestart(turn.node, state);
-    if (shared.length === 0 || findDoubt(turn.node, state) !== undefined || isUntried) continue;
-    if (['verified', 'work-left', 'failed'].includes(judgeTurn(turn.node, state) ?? '')) passes.set(turn.node, shared);
+    const isUntried = !hasInstallationFailed && hasLeftRestart(turn.machine, state);
+    if (shared.length === 0 || findDoubt(turn.machine, state) !== undefined || isUntried) continue;
+    if (['verified', 'work-left', 'failed'].includes(judgeTurn(turn.machine, state) ?? '')) passes.set(turn.machine, shared);
   }
   return passes;
 }
@@ -64,13 +64,13 @@ export function findBlamedVersions(title: string, wasDamaged: boolean, state: Ru
   const isInstalled = result === 'damaged';
   if (turn === undefined || (isInstalled ? wasDamaged : result !== 'rolled-back')) return undefined;
   // A machine that is merely unverified, after a failed command or a cancellation, says nothing about its updates.
-  const isUnverified = isInstalled && (hasCommandOfTurnFailed(turn, state) || !state.nodesDone.some(({ node }) => node === title));
-  const isCleared = state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === false);
+  const isUnverified = isInstalled && (hasCommandOfTurnFailed(turn, state) || !state.nodesDone.some(({ machine }) => machine === title));
+  const isCleared = state.nodesDone.some(({ machine, isUpdateBlamed }) => machine === title && isUpdateBlamed === false);
   const isBlameless = isUnverified || isCleared || (isInstalled && wasRolledBack(title, state));
   return isBlameless ? [] : listSuspectedUpdates(turn, state).map(getVersionKey);
 }
 
 export function hasLeftRestart(title: string, { nodesDone }: RunState): boolean {
-  const causes = nodesDone.flatMap((turn) => (turn.node === title ? listRemainingCauses(turn) : []));
+  const causes = nodesDone.flatMap((turn) => (turn.machine === title ? listRemainingCauses(turn) : []));
   return causes.some(({ code }) => code === 'restart.due' || code === 'restart.withheld');
 }

@@ -6,7 +6,7 @@ import type { RunState } from '../journal/run-state.ts';
 import { listRemainingWorkNotes, wasOnlyWorkLeftUndone } from '../turns/remaining-work.ts';
 
 export function updatePatchDates(record: MachineRecord, state: RunState): MachineRecord {
-  const turn = state.nodesDone.find(({ node }) => node === record.title);
+  const turn = state.nodesDone.find(({ machine }) => machine === record.title);
   if (turn?.stage === undefined) return record;
   if (state.guestRollback !== undefined)
     return record.patchDates && !hasTurnFailed(turn) ? { ...record, patchDates: { ...record.patchDates, failed: false } } : record;
@@ -18,9 +18,9 @@ export function updatePatchDates(record: MachineRecord, state: RunState): Machin
   const stillSinceMs = hasTurnFailed(turn) || wasTurnSkipped(turn, state) ? sinceMs : undefined;
   const patchDates = {
     stage: turn.stage,
-    failed: hasTurnFailed(turn) || isUnhealthyAtEnd(turn.node, state),
+    failed: hasTurnFailed(turn) || isUnhealthyAtEnd(turn.machine, state),
     patchedAtMs: isPatched ? turn.atMs : patchedAtMs,
-    updatePendingSinceMs: listRemainingWorkNotes(turn.node, state).length > 0 ? (sinceMs ?? turn.atMs) : stillSinceMs,
+    updatePendingSinceMs: listRemainingWorkNotes(turn.machine, state).length > 0 ? (sinceMs ?? turn.atMs) : stillSinceMs,
   };
   return { ...record, patchDates };
 }

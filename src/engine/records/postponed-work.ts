@@ -10,7 +10,7 @@ export function addPostponedWork(record: MachineRecord, state: RunState): Machin
   const { title, unfinished = [] } = record;
   const { phase, postponed, plan, nodesDone, run, lastAtMs: sinceMs } = state;
   if (phase !== 'abandoned' || postponed === undefined || postponed.code === 'cluster.held' || unfinished.length > 0) return record;
-  if (plan?.nodePlans.some(({ node }) => node === title) !== true || nodesDone.some(({ node }) => node === title)) return record;
+  if (plan?.nodePlans.some(({ node }) => node === title) !== true || nodesDone.some(({ machine }) => machine === title)) return record;
   const schedule = getScheduleName(state);
   const advice = [{ text: 'wait for the timer, or catch up now', command: `proxroll run${formatScheduleOption(schedule)} --now` }];
   return {

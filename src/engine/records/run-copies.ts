@@ -28,7 +28,7 @@ export function listCopiesBeforeTurn({ title, copies = [] }: MachineRecord, stat
   const used =
     findCopyOfTurn(title, state) ??
     copies.find(({ name }) => name !== undefined && state.guestRollback?.title === title && name === state.guestRollback.snapshot);
-  const endMs = state.nodesDone.find(({ node }) => node === title)?.atMs ?? state.lastAtMs;
+  const endMs = state.nodesDone.find(({ machine }) => machine === title)?.atMs ?? state.lastAtMs;
   const older = copies.filter(({ name, atMs, isObsolete }) => name !== used?.name && isObsolete !== true && atMs <= endMs);
   // The snapshot of an automatic rollback may stay for its save, but it leads back to nothing any more.
   const isUndone = state.guestRollback === undefined && judgeTurn(title, state) === 'rolled-back';
@@ -46,14 +46,14 @@ export function forgetForeignCopies(record: MachineRecord): MachineRecord {
 /** Lists the rollbacks of the guest that a person has asked for in these runs, and that may still go on. */
 export function listUnfinishedRollbacks(title: string, runs: readonly RunState[]): NonNullable<CopyFacts['rollbacks']> {
   return runs.flatMap((state) =>
-    state.guestRollback?.title !== title || isRunOver(state) || state.nodesDone.some(({ node }) => node === title)
+    state.guestRollback?.title !== title || isRunOver(state) || state.nodesDone.some(({ machine }) => machine === title)
       ? []
       : { run: state.run, copy: state.guestRollback.snapshot },
   );
 }
 
 function listSteps(machine: string, { steps, droppedSteps }: RunState): readonly StepState[] {
-  return [...steps.values(), ...droppedSteps].filter(({ step }) => step.node === machine);
+  return [...steps.values(), ...droppedSteps].filter(({ step }) => step.machine === machine);
 }
 
 /** Returns the backup that the guest's turn has made, or the snapshot that it has not deleted. */
@@ -105,7 +105,7 @@ export function releaseCopies(record: MachineRecord, state: RunState): MachineRe
   const changes = listSteps(title, state).filter(hasMadeChange);
   if (changes.length === 0 || result === 'rolled-back') return markObsolete(({ run }) => run === state.run);
   const first = copies.find(({ name }) => name === copyBeforeRestart)?.name ?? findCopyOfTurn(title, state)?.name;
-  const turn = state.nodesDone.find(({ node }) => node === title);
+  const turn = state.nodesDone.find(({ machine }) => machine === title);
   if (turn === undefined) return { ...record, copyBeforeRestart: first };
   const declined = listRemainingWorkNotes(title, state);
   const beforeRestart = turn.left.length > declined.length || record.versionsAwaitingRestart !== undefined ? first : undefined;

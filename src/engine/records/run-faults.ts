@@ -74,7 +74,7 @@ export function updateDoubt(record: MachineRecord, state: RunState): MachineReco
   const { title, lastTurn } = record;
   const doubt = findDoubt(title, state);
   if (doubt === undefined || lastTurn?.result === 'damaged') return record;
-  const turn = state.nodesDone.find(({ node }) => node === title);
+  const turn = state.nodesDone.find(({ machine }) => machine === title);
   const { fault, advised } = describeTurn(
     turn === undefined || hasTurnFailed(turn) ? [{ code: 'turn.doubtful', headline: doubt.headline }] : listCauses(turn),
     doubt.advice,
@@ -120,7 +120,7 @@ function findFault(title: string, state: RunState): UnpatchedCauses | undefined 
     ...state,
     ...(state.plan && { plan: { ...state.plan, skippedMachines } }),
     // The turn of a node may have given a guest the restart that it needed.
-    nodesDone: state.nodesDone.filter(({ node, stage }) => node === title || stage === undefined),
+    nodesDone: state.nodesDone.filter(({ machine, stage }) => machine === title || stage === undefined),
   };
   return listUnpatchedCauses(own).find(({ subject, preventsSuccess }) => subject === title && preventsSuccess);
 }
@@ -155,7 +155,7 @@ function findRebootStillLeft(
   { title, unfinished = [] }: MachineRecord,
   state: RunState,
 ): Pick<UnpatchedCauses, 'causes' | 'remedy'> | undefined {
-  const turn = state.nodesDone.find(({ node, stage, rebooted }) => node === title && stage === undefined && !rebooted);
+  const turn = state.nodesDone.find(({ machine, stage, rebooted }) => machine === title && stage === undefined && !rebooted);
   const [cause] = turn === undefined || state.manualNode !== undefined ? [] : listRemainingCauses(turn);
   return cause !== undefined && unfinished.some(({ result }) => result === 'skipped') ? { causes: [cause] } : undefined;
 }
@@ -173,7 +173,7 @@ function isRestartStillWithheld(work: UnfinishedWork, title: string, state: RunS
 }
 
 function listCausesLeft(title: string, { nodesDone, plan }: RunState): readonly Cause[] {
-  const turn = nodesDone.find(({ node }) => node === title);
+  const turn = nodesDone.find(({ machine }) => machine === title);
   return turn === undefined ? (plan?.skippedMachines.find(({ subject }) => subject === title)?.causes ?? []) : listRemainingCauses(turn);
 }
 
@@ -185,7 +185,7 @@ function hasWorkSucceeded({ work, result, schedule }: UnfinishedWork, record: Ma
   const isSelected = state.only.length === 0 || state.only.includes(title);
   const isSameSchedule = isSelected && schedule !== undefined && schedule === findSchedule(state);
   if (state.manualNode !== undefined || (state.rebootOnly !== undefined && !isSameSchedule && result !== 'skipped')) return false;
-  const turn = state.nodesDone.find(({ node }) => node === title);
+  const turn = state.nodesDone.find(({ machine }) => machine === title);
   const skipped = state.plan?.skippedMachines.find(({ subject }) => subject === title);
   if (turn === undefined && skipped === undefined) return isSameSchedule && state.phase === 'finished' && result === 'skipped';
   // Not every run includes the `update` command.
@@ -208,7 +208,7 @@ function isFailedUpdateWithheld({ title, harmfulUpdate }: MachineRecord, state: 
  */
 function endEarlierSkip(record: MachineRecord, state: RunState): MachineRecord {
   const { title, lastTurn, unfinished, repositoryFault, outage } = record;
-  if (!state.nodesDone.some((turn) => turn.node === title && hasTurnFailed(turn))) return record;
+  if (!state.nodesDone.some((turn) => turn.machine === title && hasTurnFailed(turn))) return record;
   const isReplaced = repositoryFault !== undefined && outage === undefined && hasRefreshFailed(title, state);
   if (lastTurn?.result === 'failed-unchanged' && !isReplaced) return record;
   return { ...record, unfinished: unfinished?.filter(({ result }) => result !== 'skipped') };
@@ -217,7 +217,7 @@ function endEarlierSkip(record: MachineRecord, state: RunState): MachineRecord {
 function addFailure(record: MachineRecord, state: RunState): MachineRecord {
   const { title, unfinished } = record;
   const result = record.lastTurn?.result;
-  const steps = [...state.steps.values(), ...state.droppedSteps].filter(({ step }) => step.node === title);
+  const steps = [...state.steps.values(), ...state.droppedSteps].filter(({ step }) => step.machine === title);
   const failedSteps = steps.filter(hasStepFailed).map(({ step }) => step);
   const { fault, advised } = describeTurn(listFailureNotes(title, state), undefined, record, state);
   const work = failedSteps.some((step) => isStepOfKind(step, 'update-app')) ? 'command' : 'packages';
@@ -236,7 +236,7 @@ function addFailure(record: MachineRecord, state: RunState): MachineRecord {
     isUnhealthyAtEnd(title, state) ||
     steps.some((known) => hasStepFailed(known) && !isUpgradeStep(known.step) && !isRefusedRestart(known));
   // An upgrade that has failed or was rejected remains to be done when the machine works again.
-  const isRejected = state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === true);
+  const isRejected = state.nodesDone.some(({ machine, isUpdateBlamed }) => machine === title && isUpdateBlamed === true);
   const base = hasUpgradeFailed || isRejected ? failed : advised;
   if (!isSystem) return { ...base, unfinished: addUnfinishedWork(base.unfinished, { ...fault, work, result: 'damaged' }) };
   return { ...base, unverified: addUnverifiedTurn(record.unverified, { ...fault, title, verdict: isConfirmed ? 'broken' : 'unknown' }) };
@@ -253,7 +253,7 @@ function isRefusedRestart(known: StepState): boolean {
 function listFailureNotes(title: string, { nodesDone, unfinished = [], unhealthy = [] }: RunState): readonly Cause[] {
   const notes = [
     ...unhealthy.flatMap((problem) => (problem.subject === title ? listProblemCauses(problem) : [])),
-    ...listCauses([...nodesDone, ...unfinished].find(({ node }) => node === title) ?? { left: [] }),
+    ...listCauses([...nodesDone, ...unfinished].find(({ machine }) => machine === title) ?? { left: [] }),
   ];
   if (notes.length === 0) return [{ code: 'turn.interrupted', headline: 'the run ended before it was verified' }];
   return [...new Map(notes.map((note) => [String(formatCause(note)), note])).values()];
@@ -273,7 +273,7 @@ function describeTurn(
     record.copies,
     state.copyChecks?.flatMap(({ subject, copy }) => (subject === record.title ? copy : [])),
   );
-  const sinceMs = state.nodesDone.find(({ node }) => node === record.title)?.atMs ?? state.lastAtMs;
+  const sinceMs = state.nodesDone.find(({ machine }) => machine === record.title)?.atMs ?? state.lastAtMs;
   const facts = omitUndefined({ brief: buildTurnBrief(notes, record.title, state), faultyPool: findFaultyPool(record.title, state) });
   const fault = { ...texts, ...facts, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
   const isRefreshFailure = hasRefreshFailed(record.title, state);
@@ -286,7 +286,7 @@ function describeTurn(
 }
 
 function findFaultyPool(title: string, state: RunState): string | undefined {
-  const turn = state.nodesDone.find(({ node }) => node === title);
+  const turn = state.nodesDone.find(({ machine }) => machine === title);
   const skip = state.plan?.skippedMachines.find(({ subject }) => subject === title);
   return turn?.faultyPool ?? findDoubt(title, state)?.faultyPool ?? skip?.faultyPool;
 }

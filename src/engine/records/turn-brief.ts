@@ -33,7 +33,7 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
       wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || undefined,
       isUnchanged: judgeTurn(title, state) === 'failed-unchanged' || undefined,
       wasVerified: wasVerifiedAfterFailure(title, state) || undefined,
-      isUpdateCleared: state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === false) || undefined,
+      isUpdateCleared: state.nodesDone.some(({ machine, isUpdateBlamed }) => machine === title && isUpdateBlamed === false) || undefined,
       failedRollback,
       rollback: findRollback(title, state),
     } as const),
@@ -42,7 +42,7 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
 
 /** A node's turn also counts as `failed` if only its reboot and its verification are left. */
 function wasVerifiedAfterFailure(title: string, state: RunState): boolean {
-  const isNode = state.nodesDone.some(({ node, stage }) => node === title && stage === undefined);
+  const isNode = state.nodesDone.some(({ machine, stage }) => machine === title && stage === undefined);
   return !isNode && state.guestRollback === undefined && judgeTurn(title, state) === 'failed' && findDoubt(title, state) === undefined;
 }
 
@@ -62,7 +62,7 @@ function describeSkippedReboot({ headline, headlines = [headline], evidence, sym
 function findRollback(title: string, state: RunState): TurnBrief['rollback'] {
   if (!wasRolledBack(title, state)) return undefined;
   const done = [...state.steps.values(), ...state.droppedSteps].flatMap((known) =>
-    known.step.node === title && known.status === 'done' ? known : [],
+    known.step.machine === title && known.status === 'done' ? known : [],
   );
   const findStep = (name: MachineStepName) => done.find(({ step }) => isStepOfKind(step, name));
   const [snapshot, plan] = [findStep('snapshot'), findMachinePlan(title, state)];

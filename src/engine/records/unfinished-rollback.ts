@@ -21,7 +21,7 @@ export function listChangesOfRollback({ temporaryChanges }: RunState, vmid: numb
     (change): change is StoppedGuestChange => change.kind === 'guest-stopped' && change.vmid === vmid && change.rollbackTo !== undefined,
   );
   if (stopped === undefined) return [];
-  return [stopped, ...temporaryChanges.filter((change) => change.kind === 'ha-ignored' && change.node === stopped.title)];
+  return [stopped, ...temporaryChanges.filter((change) => change.kind === 'ha-ignored' && change.machine === stopped.title)];
 }
 
 export function findRollbackLeftByRun(state: RunState, vmid: number | undefined): UnfinishedRollback | undefined {

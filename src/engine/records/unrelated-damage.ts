@@ -8,7 +8,7 @@ import type { RunState } from '../journal/run-state.ts';
  */
 export function updateUnrelatedDamage(record: MachineRecord, state: RunState): MachineRecord {
   const { unrelatedDamage: known, ...rest } = record;
-  const turn = state.nodesDone.find(({ node }) => node === record.title);
+  const turn = state.nodesDone.find(({ machine }) => machine === record.title);
   if (turn === undefined || record.lastTurn?.run !== state.run) return record;
   if (turn.unrelatedDamage !== undefined) {
     const items = [...new Set([...(known?.items ?? []), ...turn.unrelatedDamage])];

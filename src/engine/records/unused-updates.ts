@@ -23,7 +23,7 @@ export function judgeUnusedUpdates(record: MachineRecord, state: RunState): Mach
   const { versionsAwaitingRestart: unused = [], ...started } = record;
   const { title, harmfulUpdate } = record;
   const failed = listUnpassedTurns(record).find(({ run, faultyPool }) => run === state.run && faultyPool === undefined);
-  const isRestartedByTurn = state.nodesDone.some(({ node, rebooted }) => node === title && rebooted) || wasRolledBack(title, state);
+  const isRestartedByTurn = state.nodesDone.some(({ machine, rebooted }) => machine === title && rebooted) || wasRolledBack(title, state);
   if (unused.length === 0 || hasLeftRestart(title, state)) return record;
   // A node's turn compares less than a refresh does, so a guest that seems to work after it waits for that.
   if (!isRestartedByTurn && (failed === undefined || !wasRestartedForNode(title, state))) return record;

@@ -13,15 +13,17 @@ import { findDoubt } from '../turns/remaining-work.ts';
 export async function deleteDownloads(context: RunContext): Promise<readonly RunEventPayload<'warned'>[]> {
   const { runtime } = context;
   const state = context.state();
-  const upgraded = state.nodesDone.filter((turn) => turn.packages > 0 && !hasTurnFailed(turn) && findDoubt(turn.node, state) === undefined);
-  const warnings = upgraded.map(async ({ node, stage }): Promise<readonly RunEventPayload<'warned'>[]> => {
+  const upgraded = state.nodesDone.filter(
+    (turn) => turn.packages > 0 && !hasTurnFailed(turn) && findDoubt(turn.machine, state) === undefined,
+  );
+  const warnings = upgraded.map(async ({ machine, stage }): Promise<readonly RunEventPayload<'warned'>[]> => {
     const owner = stage === undefined ? runtime.stages.nodes : runtime.stages.later.find(({ name }) => name === stage);
-    const failure = await runOrReturnSkipReason(node, runtime, () =>
-      catchTransientError(async () => owner?.deleteDownloads?.(node, context)),
+    const failure = await runOrReturnSkipReason(machine, runtime, () =>
+      catchTransientError(async () => owner?.deleteDownloads?.(machine, context)),
     );
     if (failure === undefined) return [];
     const headline = `its downloaded packages were not deleted: ${failure instanceof Error ? failure.message : failure.why}`;
-    return [{ subject: node, headline, advice: 'proxroll tries again after its next update' }];
+    return [{ subject: machine, headline, advice: 'proxroll tries again after its next update' }];
   });
   return (await Promise.all(warnings)).flat();
 }

@@ -305,10 +305,10 @@ async function finishCancellation(context: RunContext, refusal?: string): Promis
  * Returns true if the local node may be shutting down because this run is rebooting it. Only in that case does the run resume
  * automatically.
  */
-async function isOwnNodeRebooting({ id, kind, node }: Step, context: RunContext): Promise<boolean> {
+async function isOwnNodeRebooting({ id, kind, machine }: Step, context: RunContext): Promise<boolean> {
   const { run, steps, bootId } = context.state();
   const step = steps.get(id);
-  if (kind !== 'reboot' || node !== context.hosts.own || step?.status !== 'in-flight') return false;
+  if (kind !== 'reboot' || machine !== context.hosts.own || step?.status !== 'in-flight') return false;
   // A different boot id means that the reboot is over and this process was started after it.
   if (step.remembered['bootId'] !== bootId) return false;
   try {

@@ -107,12 +107,12 @@ async function throwIfCancelledWithSkippedTurn(context: RunContext): Promise<voi
   const state = context.state();
   const skipped = state.nodesDone.find((turn) => wasTurnSkipped(turn, state));
   if (skipped !== undefined && (await context.readControlRequest()) === 'stop')
-    throw new CancelRequestedError(`cancelled; ${skipped.node} was not patched`);
+    throw new CancelRequestedError(`cancelled; ${skipped.machine} was not patched`);
 }
 
 /** Returns true if the guest was stopped for its own update, and not for the reboot of its node. */
 function isStoppedForOwnTurn(change: TemporaryChange, context: RunContext): boolean {
-  return change.kind === 'guest-stopped' && context.state().plan?.machines?.some(({ node }) => node === change.title) === true;
+  return change.kind === 'guest-stopped' && context.state().plan?.machines?.some(({ machine }) => machine === change.title) === true;
 }
 
 /**
@@ -138,10 +138,10 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
     (await queryAllNonNodeStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, context.stop)) ?? []))
       .flatMap(getStageResultsOrEmpty)
       .map(({ step }) => step)
-      .filter(({ node }) => forceRefresh || !hasFreshPackageLists(node, context));
+      .filter(({ machine }) => forceRefresh || !hasFreshPackageLists(machine, context));
   // An upgraded machine gets no further packages in this run, and a failed refresh would end its turn before its verification.
   const pendingSteps = steps.filter(
-    ({ node }) => !isMachineFinishedOrSkipped(node, context) && !hasInstalledPackages(node, context.state()),
+    ({ machine }) => !isMachineFinishedOrSkipped(machine, context) && !hasInstalledPackages(machine, context.state()),
   );
   if (pendingSteps.length === 0) return;
   if (planned === undefined) await context.record({ type: 'steps.planned', wave: 'refresh-machines', steps: pendingSteps });
@@ -165,8 +165,8 @@ async function replanOutdatedMachines(context: RunContext): Promise<void> {
   if (state.guestRollback !== undefined || (!mayHaveNewerLists(state) && !wereNodesStopped)) return;
   // Only the stages that have package lists can fall behind a repository.
   const later = stages.later.filter((stage) => stage.refresh !== undefined);
-  const planned = plan.machines?.map(({ node }) => node) ?? [];
-  const begun = new Set([...state.nodesDone.map(({ node }) => node), ...planned.filter((node) => hasTurnBegun(node, context))]);
+  const planned = plan.machines?.map(({ machine }) => machine) ?? [];
+  const begun = new Set([...state.nodesDone.map(({ machine }) => machine), ...planned.filter((node) => hasTurnBegun(node, context))]);
   const isWanted = (machine: string) => !begun.has(machine) && (planned.includes(machine) || !isRunBoundToPlan(state, config));
   const remaining = { ...plan, nodePlans: plan.nodePlans.filter(({ node }) => !begun.has(node)) };
   const cluster = await stages.nodes.withStartedGuests(await context.refreshClusterState(), context);
@@ -174,12 +174,16 @@ async function replanOutdatedMachines(context: RunContext): Promise<void> {
   if (!cluster.guests.known) return;
   const fresh = await planMachines({ ...context.runtime, stages: { ...stages, later } }, cluster, state.only, remaining, isWanted);
   // A stage that could not be planned is listed under its own name, and a run that only restarts does not list what is up to date.
-  const listed = new Set([...begun, ...fresh.machines.map(({ node }) => node), ...fresh.skippedMachines.map(({ subject }) => subject)]);
+  const listed = new Set([
+    ...begun,
+    ...fresh.machines.map(({ machine }) => machine),
+    ...fresh.skippedMachines.map(({ subject }) => subject),
+  ]);
   const replanned = config.upgrade === 'none' ? [] : later.filter(({ name }) => !listed.has(name));
   const dropped = (plan.machines ?? [])
-    .filter(({ stage, node }) => replanned.some(({ name }) => name === stage) && !listed.has(node))
-    .map(({ node }) => ({
-      subject: node,
+    .filter(({ stage, machine }) => replanned.some(({ name }) => name === stage) && !listed.has(machine))
+    .map(({ machine }) => ({
+      subject: machine,
       why: 'it is gone, or no longer selected for patching',
       remedy: cmd`proxroll plan${formatScheduleOption(state.schedule?.name)}`,
     }));
@@ -231,14 +235,14 @@ export async function concludeRun(context: RunContext): Promise<RunEventPayload<
   const { temporaryChanges, nodesDone, plan, guestRollback } = context.state();
   const updated = guestRollback === undefined ? nodesDone : [];
   return {
-    patched: updated.filter((done) => wasPatched(done) && !wasOnlyWorkLeftUndone(done, context.state())).map((done) => done.node),
+    patched: updated.filter((done) => wasPatched(done) && !wasOnlyWorkLeftUndone(done, context.state())).map((done) => done.machine),
     left: [
       ...formatUnrevertedChanges(temporaryChanges, context.state()),
       ...listSkippedMachines(context.state())
         .filter((entry) => !isSkippedAsUpToDate(entry) && entry.awaitsNextRestart !== true)
         .map((entry) => rich`${entry.subject}: ${formatSkipReason(entry)}`),
       ...listSkippedUpdatesOfPlannedMachines(plan).map((entry) => `${entry.subject}: ${entry.why}`),
-      ...nodesDone.flatMap((done) => done.left.map((why) => rich`${done.node}: ${why}`)),
+      ...nodesDone.flatMap((done) => done.left.map((why) => rich`${done.machine}: ${why}`)),
       ...(after === undefined ? [] : listPostRunGuestProblems(after, temporaryChanges)),
     ],
     ...omitUndefined({ after }),

@@ -20,13 +20,16 @@ export function withoutCompletedMachines(stages: Stages, completedMachines: read
 
 function limitStage(stage: MachinePatchStage, completed: ReadonlySet<string>): MachinePatchStage {
   const refresh: NonNullable<MachinePatchStage['refresh']> = async (...parameters) =>
-    ((await stage.refresh?.(...parameters)) ?? []).filter(({ step }) => !completed.has(step.node));
+    ((await stage.refresh?.(...parameters)) ?? []).filter(({ step }) => !completed.has(step.machine));
   return {
     ...stage,
     ...(stage.refresh === undefined ? {} : { refresh }),
     plan: async (...parameters) => {
       const { machines, skippedMachines } = await stage.plan(...parameters);
-      return { machines: machines.filter(({ node }) => !completed.has(node)), skippedMachines: omitCompleted(skippedMachines, completed) };
+      return {
+        machines: machines.filter(({ machine }) => !completed.has(machine)),
+        skippedMachines: omitCompleted(skippedMachines, completed),
+      };
     },
   };
 }

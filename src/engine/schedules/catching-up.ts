@@ -47,10 +47,10 @@ async function readRunsSince(store: StateStore, headers: readonly RunHeader[], s
 function listPatchedMachines(state: RunState, onlyReboots: boolean): readonly string[] {
   if (!isRunOver(state) || isIntervention(readStoredPurpose(state))) return [];
   const turns = state.nodesDone.filter((turn) => ['done', 'up-to-date'].includes(getTurnOutcome(turn, state)));
-  if (onlyReboots) return turns.flatMap(({ node, rebooted }) => (rebooted ? node : []));
+  if (onlyReboots) return turns.flatMap(({ machine, rebooted }) => (rebooted ? machine : []));
   if (state.rebootOnly !== undefined) return [];
   const upToDate = listSkippedMachines(state).filter(isSkippedAsUpToDate);
-  return [...turns.map(({ node }) => node), ...upToDate.map(({ subject }) => subject)];
+  return [...turns.map(({ machine }) => machine), ...upToDate.map(({ subject }) => subject)];
 }
 
 /** An empty list of remaining machines means that they are unknown, because the run had no plan yet. */

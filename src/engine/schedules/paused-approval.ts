@@ -61,7 +61,9 @@ function decideWork(paused: RunState, retry: RunState | undefined, { name, confi
 }
 
 function hasWaitingMachines({ plan, waves, nodesDone }: RunState): boolean {
-  return (plan?.machines ?? []).some(({ node }) => !hasWave({ waves }, 'turn', node) && nodesDone.every((turn) => turn.node !== node));
+  return (plan?.machines ?? []).some(
+    ({ machine }) => !hasWave({ waves }, 'turn', machine) && nodesDone.every((turn) => turn.machine !== machine),
+  );
 }
 
 /** What is reserved stays the paused run's work. */

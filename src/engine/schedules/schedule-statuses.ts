@@ -26,7 +26,7 @@ import { listRetries, readCompletedMachines } from './retries.ts';
 import type { ScheduleEnvironment } from './timer-state.ts';
 import { findMachineRecord, listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
-import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
+import { isSkippedAsUpToDate, listPlannedMachines } from '../../model/plan/plan.ts';
 import { listDueMachines } from '../outcome/work-due.ts';
 import { readMachineRecords } from '../records/record-store.ts';
 import { isCaughtUp, listMachinesPatchedSince } from './catching-up.ts';
@@ -183,9 +183,9 @@ function listRemainingMachines(state: RunState): readonly string[] {
 
 /** Lists the machines that a schedule covers, as far as one of its runs shows. */
 function listMachines({ plan, completedMachines = [] }: RunState): readonly string[] {
-  const { nodePlans = [], machines = [], skippedMachines = [] } = plan ?? {};
+  const { skippedMachines = [] } = plan ?? {};
   const skipped = skippedMachines.filter((skip) => skip.isExpected !== true || skip.isReserved === true || isSkippedAsUpToDate(skip));
-  return [...completedMachines, ...[...nodePlans, ...machines].map(({ node }) => node), ...skipped.map(({ subject }) => subject)];
+  return [...completedMachines, ...listPlannedMachines(plan), ...skipped.map(({ subject }) => subject)];
 }
 
 /** A reserved machine never had an open problem. */

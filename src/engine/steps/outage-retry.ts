@@ -19,7 +19,7 @@ export async function retryAfterOutage(first: unknown, attempt: () => Promise<vo
   const { trigger, waves, beganAtMs } = context.state();
   if (!(first instanceof OutageError) || trigger !== 'timer') throw first;
   // A machine that was already cut off must not delay the others every night.
-  const fault = isMachineStep(step) ? (await readRecordBeforeRun(step.node, context))?.outage : undefined;
+  const fault = isMachineStep(step) ? (await readRecordBeforeRun(step.machine, context))?.outage : undefined;
   if (fault !== undefined && fault.sinceMs < beganAtMs) throw first;
   const hasNodes = !isMachineStep(step) || waves.some(({ wave }) => wave === 'refresh');
   const limitMs = hasNodes ? minutesToMs(context.runtime.config.deadlines.drain) : maxWaitWithoutNodesMs;
@@ -44,7 +44,7 @@ export async function retryAfterOutage(first: unknown, attempt: () => Promise<vo
       },
     };
   };
-  const notice = { subject: step.node, afterMs: 0, cleared: 'its repositories answer again, and the run continues' };
+  const notice = { subject: step.machine, afterMs: 0, cleared: 'its repositories answer again, and the run continues' };
   await waitUntil({ purpose: 'precondition', timeoutMs, pollMs: minIntervalMs, notice, poll }, context);
   delete context.perRun.machineRecords;
 }

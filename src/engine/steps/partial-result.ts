@@ -9,7 +9,7 @@ export async function recordPartialResult(step: Step, context: RunContext): Prom
   const stepState = context.state().steps.get(step.id);
   if (stepState?.status !== 'in-flight' || stepState.held === 'until-acting' || stepState.installed !== undefined) return;
   const handler = findStepHandler(step, context.runtime.stages)?.handler;
-  const result = await runOrReturnSkipReason(step.node, context.runtime, () =>
+  const result = await runOrReturnSkipReason(step.machine, context.runtime, () =>
     handler?.readPartialResult?.(step, stepState.remembered, context),
   );
   if (result !== undefined && 'effect' in result) await context.record({ type: 'step.abandoned', step: step.id, ...result });

@@ -58,7 +58,7 @@ function pollProbe(
   };
   const onSilence = async (error: Error): Promise<PendingStep> => {
     const silentMs = clock.elapsed() - answeredMs;
-    if (silentMs >= silenceMs) throw createUnresponsiveHostPause(step.node, error, describeMiddleOfStep(step));
+    if (silentMs >= silenceMs) throw createUnresponsiveHostPause(step.machine, error, describeMiddleOfStep(step));
     const leftMs = Math.min(untilMs, answeredMs + silenceMs) - clock.elapsed();
     if (warning === undefined)
       allClear = error instanceof ShellError ? hostReachableAgainMessage : 'the problem has cleared, and the run continues';
@@ -92,7 +92,7 @@ async function warnIfUnresponsive(
   const then = isMachineStep(step) ? 'goes on without it' : undefined;
   const warning =
     createUnresponsiveHostWarning(error, silentMs, leftMs, describeMiddleOfStep(step), then) ??
-    (isMachineStep(step) ? undefined : createStuckWarning(step.node, error.message, silentMs, leftMs));
+    (isMachineStep(step) ? undefined : createStuckWarning(step.machine, error.message, silentMs, leftMs));
   if (warning !== undefined) await context.record(warning);
   return warning;
 }

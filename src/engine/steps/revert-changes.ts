@@ -1,5 +1,5 @@
 /** Reverts temporary changes when a run pauses or ends early. */
-import { isAwaitingOfflineServer, type TemporaryChange } from '../../model/run/temporary-change.ts';
+import { isAwaitingOfflineServer, type TemporaryChange, getChangedMachine } from '../../model/run/temporary-change.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { formatUnrevertedChanges } from '../outcome/unreverted-changes.ts';
@@ -38,18 +38,18 @@ export async function executeRevertSteps(
       if (interruptedBy !== 'nothing' && error instanceof ProcessStoppedError) throw error;
       if (interruptedBy === 'stop-or-pause' && error instanceof PauseError && error.code === 'asked') throw error;
       const pause =
-        error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.node, error, context);
+        error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.machine, error, context);
       if (pause instanceof PauseError) await recordRevertPrecondition(step, pause, context);
       if (pause instanceof PauseError) await releaseGuestsOfOfflineServer(step, context);
       const remaining = context
         .state()
         .temporaryChanges.filter(
-          (change) => change.kind !== 'hook' && change.kind !== 'silence' && ('node' in change ? change.node : change.home) === step.node,
+          (change) => change.kind !== 'hook' && change.kind !== 'silence' && getChangedMachine(change) === step.machine,
         );
       const why = pause instanceof PauseError ? `${pause.reason.headline} (${pause.reason.evidence})` : 'proxroll was asked to stop';
       await context.record({
         type: 'warned',
-        subject: step.node,
+        subject: step.machine,
         headline: `the step "${formatStepTitle(step.id)}" did not succeed: ${why}`,
         advice:
           remaining.length === 0
@@ -69,9 +69,9 @@ async function releaseGuestsOfOfflineServer({ id }: Step, context: RunContext): 
 }
 
 /** The run prints the command that ends HA maintenance, which would do exactly what the disruption gate has just refused. */
-async function recordRevertPrecondition({ kind, node }: Step, { code, reason }: PauseError, context: RunContext): Promise<void> {
-  const maintenance = context.state().temporaryChanges.find((change) => change.kind === 'ha-maintenance' && change.node === node);
+async function recordRevertPrecondition({ kind, machine }: Step, { code, reason }: PauseError, context: RunContext): Promise<void> {
+  const maintenance = context.state().temporaryChanges.find((change) => change.kind === 'ha-maintenance' && change.node === machine);
   if (kind !== 'maintenance-off' || code !== 'reboot.unsafe' || maintenance === undefined) return;
   const precondition = `make sure that the container that HA will restart is no longer in use (${reason.evidence})`;
-  await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node, precondition } });
+  await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node: machine, precondition } });
 }

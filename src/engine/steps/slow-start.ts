@@ -16,14 +16,14 @@ export interface SlowStepStartMonitor {
   stop(): Promise<void>;
 }
 
-export function startSlowStepStartWarningTimer({ node }: Step, context: RunContext): SlowStepStartMonitor {
+export function startSlowStepStartWarningTimer({ machine }: Step, context: RunContext): SlowStepStartMonitor {
   const timer = new AbortController();
   let reason = 'it may be overloaded';
   let warning: WarningEvent | undefined;
   const warned = startTimer(context.runtime.ports.clock, warnAfterMs, timer.signal).then(async (isDue) => {
     if (!isDue) return;
     const headline = `the run has waited ${formatDuration(warnAfterMs)} for this machine to respond, and cannot start the next step yet: ${reason}`;
-    warning = { type: 'warned', subject: node, headline, advice: `check the load and the console of ${node}` };
+    warning = { type: 'warned', subject: machine, headline, advice: `check the load and the console of ${machine}` };
     await context.record(warning);
   });
   // This only prevents an unhandled rejection. If writing the warning to the journal fails, `stop` rethrows the error.

@@ -80,7 +80,7 @@ export function waitWithinDeadline<T>(
       purpose,
       timeoutMs: limits.deadlineMs,
       pollMs,
-      wakesOnRemoteJob: { host: step.node },
+      wakesOnRemoteJob: { host: step.machine },
       createStopError: () => new ProcessStoppedError(step),
       poll: async (): Promise<PollResult<T>> => {
         const result = await poll();
@@ -100,12 +100,12 @@ function createTimeoutPause(execution: StepExecution, pending: PendingStep): Pau
   const { step, limits, context } = execution;
   const { status, error, when = describeMiddleOfStep(step) } = pending;
   if (error !== undefined) {
-    const host = getUnresponsiveHostName(error) ?? step.node;
+    const host = getUnresponsiveHostName(error) ?? step.machine;
     // If the guest's node is unreachable, the pause is attributed to the node. Otherwise the guest's update would count as failed and be
     // undone.
-    if (isMachineStep(step) && step.guest !== undefined && host !== step.node) return createUnresponsiveHostPause(host, error, when);
+    if (isMachineStep(step) && step.guest !== undefined && host !== step.machine) return createUnresponsiveHostPause(host, error, when);
     const isSilenceUnexpected = limits.silenceMs !== undefined || isStepPreparing(step.id, context);
-    if (isSilenceUnexpected && error instanceof ShellError) return createUnresponsiveHostPause(step.node, error, when);
+    if (isSilenceUnexpected && error instanceof ShellError) return createUnresponsiveHostPause(step.machine, error, when);
   }
   const { code, reason } = describeStepFailure(execution, status);
   return new PauseError(status.timeoutCode ?? code, { ...(status.reason ?? reason), ...omitUndefined({ acceptable: status.acceptable }) });

@@ -60,9 +60,9 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
   const counter = getRunCounter(state);
   const nodes = { ...before.nodes };
   for (const done of state.nodesDone) {
-    const { node, stage, atMs, packages, rebooted, left, hasOutdatedCeph } = done;
+    const { machine, stage, atMs, packages, rebooted, left, hasOutdatedCeph } = done;
     if (stage !== undefined) continue;
-    const { publishedAtMs, ...known } = nodes[node] ?? {};
+    const { publishedAtMs, ...known } = nodes[machine] ?? {};
     if (
       (packages === 0 && !rebooted) ||
       hasOutdatedCeph === true ||
@@ -71,7 +71,7 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
       continue;
     // A security fix does not count as applied while it still needs a reboot.
     const isFixInEffect = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
-    nodes[node] = {
+    nodes[machine] = {
       ...known,
       patchedAtMs: atMs,
       runCounter: counter,

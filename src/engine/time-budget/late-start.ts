@@ -31,7 +31,7 @@ export function getTimeToLatestStartMs(context: RunContext): number {
   const { state } = context;
   const { plan, nodesDone } = state();
   const leftMs = measureTimeLeftMs(context);
-  const hasOpenNodes = plan?.nodePlans.some(({ node }) => nodesDone.every((turn) => turn.node !== node)) === true;
+  const hasOpenNodes = plan?.nodePlans.some(({ node }) => nodesDone.every((turn) => turn.machine !== node)) === true;
   return leftMs < Infinity && hasOpenNodes && hasFirstNodeBegun(state()) ? Infinity : Math.max(0, leftMs);
 }
 
@@ -39,7 +39,7 @@ export function getTimeToLatestStartMs(context: RunContext): number {
 export function assertNotTooLate(machine: string, context: RunContext): void {
   const { state } = context;
   if (measureTimeLeftMs(context) >= 0) return;
-  const isNodeWork = state().plan?.machines?.some(({ node }) => node === machine) !== true;
+  const isNodeWork = state().plan?.machines?.some(({ machine: title }) => title === machine) !== true;
   if (isNodeWork && hasFirstNodeBegun(state())) return;
   const name = getScheduleName(state());
   const key = name === defaultScheduleName ? 'windows' : `schedules.${name}.windows`;

@@ -36,7 +36,7 @@ async function estimateFirstTurn(
     machines = [],
   } = plan;
   const machinePlan = nodePlan === undefined ? machines[0] : machines.find(({ beforeNodes }) => beforeNodes === true);
-  if (machinePlan !== undefined) return { machine: machinePlan.node, parts: estimateMachineTurn(machinePlan.steps) };
+  if (machinePlan !== undefined) return { machine: machinePlan.machine, parts: estimateMachineTurn(machinePlan.steps) };
   return (
     nodePlan && { machine: nodePlan.node, parts: stages.nodes.estimateTurn(nodePlan.node, plan, await readEarlierRuns(ports.store, run)) }
   );

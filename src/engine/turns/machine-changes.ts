@@ -17,7 +17,7 @@ export type InstalledPackages =
 
 function findStep({ steps, droppedSteps }: RunState, machine: string, ...names: readonly MachineStepName[]): StepState | undefined {
   return [...steps.values(), ...droppedSteps].find(
-    ({ step }) => step.node === machine && names.some((name) => name === getStepKindWithoutStage(step.kind)),
+    ({ step }) => step.machine === machine && names.some((name) => name === getStepKindWithoutStage(step.kind)),
   );
 }
 
@@ -43,7 +43,7 @@ function getRollbackOutcome(machine: string, state: RunState): 'none' | 'seen' |
 
 /** Extends the packages of a machine's upgrade step by those that were admitted right before it ran. */
 export function withAddedPackages(set: PackageSet, machine: string, { addedPackages }: Pick<RunState, 'addedPackages'>): PackageSet {
-  const added = addedPackages.flatMap(({ node, changes }) => (node === machine ? changes : []));
+  const added = addedPackages.flatMap(({ machine: title, changes }) => (title === machine ? changes : []));
   if (added.length === 0) return set;
   return { ...set, changes: [...new Map([...set.changes, ...added].map((change) => [change.name, change])).values()] };
 }
@@ -56,7 +56,7 @@ export function getInstalledPackages(machine: string, state: RunState): Installe
   if (getRollbackOutcome(machine, state) === 'unseen') return { extent: 'unknown', set: emptyPackageSet };
   if (upgrade.status === 'done') {
     // A machine's step keeps its original packages when the operator accepts further ones.
-    const admitted = isMachineStep(upgrade.step) ? state.plan?.machines?.find(({ node }) => node === machine)?.set : undefined;
+    const admitted = isMachineStep(upgrade.step) ? state.plan?.machines?.find(({ machine: title }) => title === machine)?.set : undefined;
     return { extent: 'all', set: withAddedPackages(admitted ?? planned, machine, state) };
   }
   if (upgrade.status === 'in-flight' && upgrade.installed !== undefined) return { extent: 'part', set: upgrade.installed };
@@ -93,7 +93,7 @@ export function listRebootedMachines({ steps, droppedSteps, phase }: RunState): 
   const over = [...steps.values()].filter(({ status }) => status === 'done' || phase !== 'running');
   return [...over, ...droppedSteps].flatMap((known) =>
     (known.step.kind === 'reboot' || hasStepRole(known.step, 'restart')) && getEffectiveStepStatus(known) !== 'waiting'
-      ? [known.step.node]
+      ? [known.step.machine]
       : [],
   );
 }

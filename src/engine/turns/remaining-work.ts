@@ -35,10 +35,10 @@ export function findDoubt(machine: string, { warnings }: Pick<RunState, 'warning
 
 /** Returns true if the machine received no packages, was not restarted, and its `update` command declined to update or was not run. */
 export function wasOnlyWorkLeftUndone(
-  { node, packages, rebooted, ranUpdateCommand }: MachinePatchOutcome,
+  { machine, packages, rebooted, ranUpdateCommand }: MachinePatchOutcome,
   state: Pick<RunState, 'warnings'>,
 ): boolean {
-  return packages === 0 && !rebooted && ranUpdateCommand !== true && listRemainingWorkNotes(node, state).length > 0;
+  return packages === 0 && !rebooted && ranUpdateCommand !== true && listRemainingWorkNotes(machine, state).length > 0;
 }
 
 /** Returns true if the `update` command of this step's machine has failed, and the turn has gone on nonetheless. */

@@ -17,7 +17,7 @@ export function formatMachineRetryCommand(title: string, state: Pick<RunState, '
 
 /** A guest that has only been moved or stopped for its node may not be selected for patching. */
 function findTarget(title: string, { plan }: Pick<RunState, 'plan'>): string | undefined {
-  const turn = plan?.machines?.find(({ node }) => node === title);
+  const turn = plan?.machines?.find(({ machine }) => machine === title);
   const vmid = parseGuestTitle(title)?.vmid;
   if (vmid === undefined) return turn?.stage === 'machines' ? posixQuote(title) : undefined;
   return turn !== undefined || plan?.skippedMachines.some(({ subject }) => subject === title) === true ? `${vmid}` : undefined;

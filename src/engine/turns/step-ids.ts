@@ -7,6 +7,6 @@ export function buildMachineStepId(stage: string, machine: string, name: Machine
 }
 
 /** Returns the id of another step for the same machine and stage. */
-export function getSiblingStepId(step: Pick<MachineStep, 'kind' | 'node'>, name: MachineStepName): string {
-  return buildMachineStepId(getStepStageName(step), step.node, name);
+export function getSiblingStepId(step: Pick<MachineStep, 'kind' | 'machine'>, name: MachineStepName): string {
+  return buildMachineStepId(getStepStageName(step), step.machine, name);
 }

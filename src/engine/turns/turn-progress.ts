@@ -58,8 +58,8 @@ export function isUnverifiedSinceSnapshot(machine: string, state: TurnState): bo
  * could use up the time in which a rollback is allowed.
  */
 export function mustFinishBeforePause(step: MachineStep, state: TurnState): boolean {
-  const isAfterUpgrade = getMachinePatchSteps(step.node, state).rest.some(({ id }) => id === step.id);
-  return isAfterUpgrade && !isRestartStep(step) && !isUpgradeStep(step) && isUnverifiedSinceSnapshot(step.node, state);
+  const isAfterUpgrade = getMachinePatchSteps(step.machine, state).rest.some(({ id }) => id === step.id);
+  return isAfterUpgrade && !isRestartStep(step) && !isUpgradeStep(step) && isUnverifiedSinceSnapshot(step.machine, state);
 }
 
 /** Returns true if a cancellation has verified the machine ahead of its restart. If the run is resumed after all, that must be repeated. */

@@ -51,7 +51,7 @@ export function readTurn(state: RunState, machine: string): TurnState {
 }
 
 function readPhase(state: RunState, machine: string, wave: PlannedStepGroup | undefined, upgradeId: string | undefined): TurnPhase {
-  if (state.nodesDone.some(({ node }) => node === machine)) return { phase: 'ended' };
+  if (state.nodesDone.some(({ machine: title }) => title === machine)) return { phase: 'ended' };
   const limit = findNodeLimit(state, machine);
   if (limit?.skips === 'all') return { phase: 'stopped', limit };
   if (hasWave(state, 'undo', machine)) return { phase: 'undoing' };

@@ -12,7 +12,7 @@ import { listAutomaticRejections, type Rejection, type RejectionList } from '../
 import { hasStepRole } from '../../model/plan/step.ts';
 
 export function findMachinePlan(machine: string, { plan }: Pick<RunState, 'plan'>): MachinePlan | undefined {
-  return plan?.machines?.find(({ node }) => node === machine);
+  return plan?.machines?.find(({ machine: title }) => title === machine);
 }
 
 /** A new package is left out. It is only ever installed for an upgraded one, and the fixed version of that one may need it. */
@@ -34,9 +34,9 @@ export function hasCommandOfTurnFailed({ steps: [step] }: MachinePlan, state: Ru
 /** A command is no suspect if the turn did not get to it, or if it declined or changed nothing. */
 export function listSuspectedUpdates(turn: MachinePlan, state: RunState): readonly PackageChange[] {
   if (state.guestRollback !== undefined) return listRollbackSuspects(state.guestRollback);
-  const { node, steps } = turn;
+  const { machine, steps } = turn;
   const hasRun = steps.some(({ id, updateCommand }) => updateCommand !== undefined && state.steps.get(id)?.status === 'done');
-  const hasChanged = hasRun && !hasUpdateCommandChangedNothing(node, state) && listRemainingWorkNotes(node, state).length === 0;
+  const hasChanged = hasRun && !hasUpdateCommandChangedNothing(machine, state) && listRemainingWorkNotes(machine, state).length === 0;
   const isCommandSuspected = hasChanged || hasCommandOfTurnFailed(turn, state);
   return listTurnUpdates(turn).filter(({ name }) => name !== updateCommandName || isCommandSuspected);
 }
@@ -58,9 +58,9 @@ export function findInstallFailure(
 export function findFailedPackage(turn: MachinePlan, { failedWith, waves }: RunState): string | undefined {
   const [step] = turn.steps;
   if (step === undefined || !failedWith.has(getSiblingStepId(step, 'upgrade'))) return undefined;
-  const output = findWave({ waves }, 'undo', turn.node)?.failed?.causes?.[0].evidence ?? '';
+  const output = findWave({ waves }, 'undo', turn.machine)?.failed?.causes?.[0].evidence ?? '';
   const names = listTurnUpdates(turn).map(({ name }) => stripArchitecture(name));
   // An error may name the guest, which is often named after one of its packages.
-  const words = output.replaceAll(turn.node, '').split(/[\s:,()]+/);
+  const words = output.replaceAll(turn.machine, '').split(/[\s:,()]+/);
   return words.find((word) => names.includes(word));
 }

@@ -42,19 +42,19 @@ export function skipUnapprovedMachines(approved: Plan, plan: Plan, config: Appro
   const widenings = listUnapprovedWidenings(approved, plan, config);
   const { machines = [], skippedMachines } = plan;
   const remedy = adviseApproval(approved);
-  const skipped = machines.flatMap(({ node }): readonly SkippedMachine[] => {
-    const changes = widenings.filter(({ subject }) => subject === node).map(({ what }) => what);
+  const skipped = machines.flatMap(({ machine }): readonly SkippedMachine[] => {
+    const changes = widenings.filter(({ subject }) => subject === machine).map(({ what }) => what);
     if (changes.length === 0) return [];
     // Losing approved work is a fault, whereas a further machine waits like any newer update.
     const reason =
-      approved.machines?.some((turn) => turn.node === node) === true
+      approved.machines?.some((turn) => turn.machine === machine) === true
         ? { why: toSingleLine(`its plan has changed since the approval: ${changes.join('; ')}`, maxReasonLength) }
         : { why: 'the approved plan does not patch it', isExpected: true as const };
-    return [{ subject: node, ...reason, remedy, lacksApproval: true }];
+    return [{ subject: machine, ...reason, remedy, lacksApproval: true }];
   });
   const limited = {
     ...plan,
-    machines: machines.filter(({ node }) => !skipped.some(({ subject }) => subject === node)),
+    machines: machines.filter(({ machine }) => !skipped.some(({ subject }) => subject === machine)),
     skippedMachines: [...skippedMachines, ...skipped],
   };
   const hasWork =

@@ -25,7 +25,7 @@ export function listMachinesDisruptedByStep(
   const { machine } = getStepDisruption(step);
   return [
     ...(machine === 'affected' || machine === 'down' ? describeStepMachine(step, cluster, config) : []),
-    ...listGuestsDisruptedByStep(step, cluster, plan, config).map((guest) => toDisruptedGuest(guest, step.node, config)),
+    ...listGuestsDisruptedByStep(step, cluster, plan, config).map((guest) => toDisruptedGuest(guest, step.machine, config)),
   ];
 }
 
@@ -39,32 +39,32 @@ export function listGuestsDisruptedByStep(
   plan: Plan | undefined,
   config: Config,
 ): readonly GuestFacts[] {
-  const { node } = step;
+  const { machine } = step;
   const getMethod = (guest: GuestFacts) => chooseEvacuationMethod(guest, cluster, config);
   const { guests } = getStepDisruption(step);
   if (guests === undefined) return [];
   switch (guests) {
     case 'all':
-      return listRestartedGuests(node, cluster, undefined, config);
+      return listRestartedGuests(machine, cluster, undefined, config);
     case 'ha-leaving':
-      return listEvacuatedWithRestart(node, cluster, undefined, config).filter((guest) => getMethod(guest) === 'ha-manager');
+      return listEvacuatedWithRestart(machine, cluster, undefined, config).filter((guest) => getMethod(guest) === 'ha-manager');
     case 'ha-returning': {
       // With `return_guests`, the run asks the HA manager to bring back a guest without failback.
       const returns = (guest: GuestFacts) => getMethod(guest) === 'ha-manager' && (config.return_guests || hasHaFailback(guest, cluster));
       // The HA manager also returns a guest that it moved against the guest's policy, for example one that started during maintenance.
-      return listGuestsAwayFrom(node, cluster, plan).filter(
-        (guest) => guest.kind === 'lxc' && (returns(guest) || failsBackTo(node, guest, cluster)),
+      return listGuestsAwayFrom(machine, cluster, plan).filter(
+        (guest) => guest.kind === 'lxc' && (returns(guest) || failsBackTo(machine, guest, cluster)),
       );
     }
     case 'evacuated': {
       // A guest on another node is listed because the plan moves it, whatever the drain's scope.
-      const leaving = listEvacuatedWithRestart(node, cluster, plan, config).filter(
+      const leaving = listEvacuatedWithRestart(machine, cluster, plan, config).filter(
         (guest) =>
-          getMethod(guest) !== 'leave' && (guest.node !== node || isGuestInDrainScope(guest, getDrainScope([step]), cluster, config)),
+          getMethod(guest) !== 'leave' && (guest.node !== machine || isGuestInDrainScope(guest, getDrainScope([step]), cluster, config)),
       );
       return 'sparesStopped' in step
         ? leaving.filter((guest) => !isShutdownMethod(getMethod(guest)))
-        : [...leaving, ...listStorageClients(node, cluster, config)];
+        : [...leaving, ...listStorageClients(machine, cluster, config)];
     }
     case 'canary':
       return findGuest((step as CanaryStep).canary.vmid, cluster);
@@ -134,7 +134,7 @@ function findService(guest: GuestFacts, { ha }: ClusterState): HaServiceFacts | 
 }
 
 function describeStepMachine(step: Step, cluster: ClusterState, config: Config): readonly DisruptedMachine[] {
-  const { node: title } = step;
+  const { machine: title } = step;
   if (!isMachineStep(step)) return [{ kind: 'node', title, name: title, turn: title }];
   if (step.guest !== undefined) return findGuest(step.guest.vmid, cluster).map((guest) => toDisruptedGuest(guest, title, config));
   return [{ kind: 'machine', title, name: title, turn: title, configKey: step.device?.controller ?? title }];

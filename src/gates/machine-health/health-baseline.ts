@@ -20,7 +20,7 @@ export function isGuestEnrolled(guest: PatchCandidate, config: Pick<Config, 'gue
 
 export function canEnterGuest(guest: GuestFacts, config: Pick<Config, 'guests' | 'machines'>): boolean {
   const { agent, isWindows = false } = guest.config.known ? guest.config.value : {};
-  const { ssh } = getMachineSshTarget(config, { node: formatGuestTitle(guest), guest });
+  const { ssh } = getMachineSshTarget(config, { machine: formatGuestTitle(guest), guest });
   return isGuestEnrolled(guest, config) && !isWindows && (guest.kind === 'lxc' || agent !== undefined || ssh !== undefined);
 }
 

@@ -1,6 +1,6 @@
 /** Decides whether a run ends at an obstacle instead of pausing. Nobody watches a timer's run, so its pause could last for weeks. */
 import { getPauseCodeProperties, type PauseCode, type PauseReason } from '../../model/run/pause.ts';
-import { isReportedAsStopping, type TemporaryChange } from '../../model/run/temporary-change.ts';
+import { isReportedAsStopping, type TemporaryChange, getChangedMachine } from '../../model/run/temporary-change.ts';
 
 export interface InterruptedRun {
   /** True if the timer has started the run, and no person has resumed it since. */
@@ -31,7 +31,7 @@ export function mayPostponeRun(code: PauseCode, { suspects = [] }: PauseReason, 
 
 function listNodesOfChange(change: TemporaryChange): readonly string[] {
   if ('vmid' in change) return 'to' in change ? [change.home, change.to] : [change.home];
-  return needsUndo(change) ? [change.node] : [];
+  return needsUndo(change) ? [getChangedMachine(change)] : [];
 }
 
 /** A run may end without these, as a finished one does: a silence expires, and the result names a failed hook and an ignored shutdown. */

@@ -55,7 +55,7 @@ export function listReservedWork(run: PausedRunFacts): ReservedWork {
 /** A guest that has only been moved runs as usual. */
 function listUnavailableMachines(change: TemporaryChange): readonly string[] {
   if (change.kind === 'hook') return change.call.subject.kind === 'node' ? [] : [change.call.subject.title];
-  if ('back' in change) return [change.node];
+  if ('back' in change) return [change.machine];
   if (!('vmid' in change)) return [];
   return (change.kind === 'guest-moved' || change.kind === 'ha-moved') && !isReportedAsStopping(change) ? [] : [change.title];
 }

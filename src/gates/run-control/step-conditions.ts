@@ -34,7 +34,7 @@ export function getStepConditions({ step, restoresService, progress, startedStep
   const effectiveSteps = startedSteps.filter(({ id }) => id !== step.id || progress !== 'without-effect');
   return {
     requests: isNewWork ? 'pause-and-cancel' : progress === 'not-started' ? 'pause' : 'none',
-    needsOpenWindow: isNewDisruption && !(isMachineStep(step) && effectiveSteps.some((other) => commitsToTurn(other, step.node))),
+    needsOpenWindow: isNewDisruption && !(isMachineStep(step) && effectiveSteps.some((other) => commitsToTurn(other, step.machine))),
     waitsForAlerts: isNewNodeDisruption,
     needsHealthyNodes: isNewNodeDisruption,
     needsAdmission: isNewNodeDisruption,
@@ -47,5 +47,5 @@ export function getStepConditions({ step, restoresService, progress, startedStep
  * unverified, possibly offline, and its snapshot would be too old for a rollback.
  */
 function commitsToTurn(step: Step, machine: string): boolean {
-  return step.node === machine && findStepDefinition(step)?.commitsTurn === true;
+  return step.machine === machine && findStepDefinition(step)?.commitsTurn === true;
 }

@@ -22,7 +22,7 @@ const limitMs = 3 * 60_000;
 /** Returns true if the machine has booted since the turn, or if something that was started again has failed. */
 export async function hasStartedSinceTurn(step: MachineStep, context: RunContext): Promise<boolean> {
   const before = getRecordedLists(step, context);
-  const observation = await observeMachine(getHostShell(context, step.node), before);
+  const observation = await observeMachine(getHostShell(context, step.machine), before);
   const [earlierStart, start] = [before['start']?.[0], observation.lists['start']?.[0]];
   if (earlierStart !== undefined && start !== undefined && earlierStart !== start) return true;
   return compareHealth(before, observation).losses.some((loss) => loss.kind === 'failure' && loss.history.wasRestarted);
@@ -43,7 +43,7 @@ function watchForDamage(step: MachineStep, baseline: MachineHealthBaseline, cont
   let verdict: HealthVerdict | undefined;
   const poll = async (atMs: number): Promise<PollResult<readonly string[]>> => {
     const { comparison } = await readHealth(step, baseline, 'first-start', context, getExtraChecks(step));
-    verdict = advanceVerdict(verdict, { atMs, comparison, startup: await observeStartup(getHostShell(context, step.node)) }, limitMs);
+    verdict = advanceVerdict(verdict, { atMs, comparison, startup: await observeStartup(getHostShell(context, step.machine)) }, limitMs);
     if (!['healthy', 'doubtful', 'broken'].includes(verdict.result)) return { waitingFor: 'its services to settle', onTimeout: () => [] };
     const isOnlyStopped = deservesWholeDeadline(comparison.losses) && listCrashing(verdict.crashes, atMs).length === 0;
     return { value: verdict.result === 'broken' && !isOnlyStopped ? verdict.evidence : listCrashingSinceTurn(comparison, step, context) };

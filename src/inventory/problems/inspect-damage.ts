@@ -93,7 +93,7 @@ export async function inspectPatchedMachine(
     unconfigured.filter((key) => !byRun.includes(key)),
   );
   // The query fails on a machine without dpkg.
-  const isInstalled = valueOrDefault(await tryQuery(getHostShell(context, step.node), dpkgAuditQuery), '') === '';
+  const isInstalled = valueOrDefault(await tryQuery(getHostShell(context, step.machine), dpkgAuditQuery), '') === '';
   return {
     removedByRun: byRun,
     regressions: [...(await watchForProblems(step, expected, moment, context)), ...(isInstalled ? [] : [halfInstalled])],
@@ -126,7 +126,7 @@ export function getExtraChecks(step: MachineStep): StageSpecificHealthChecks {
 
 export function listCrashingSinceTurn({ workloads }: HealthComparison, step: MachineStep, context: RunContext): readonly string[] {
   const { nodesDone, lastAtMs } = context.state();
-  const sinceMs = context.runtime.ports.clock.now() - (nodesDone.find(({ node }) => node === step.node)?.atMs ?? lastAtMs);
+  const sinceMs = context.runtime.ports.clock.now() - (nodesDone.find(({ machine }) => machine === step.machine)?.atMs ?? lastAtMs);
   return listCrashingSince(workloads, sinceMs);
 }
 
@@ -136,7 +136,7 @@ export function listCrashingSinceTurn({ workloads }: HealthComparison, step: Mac
  */
 export async function listLateFailures(step: MachineStep, context: RunContext): Promise<readonly string[] | undefined> {
   const before = getRecordedLists(step, context);
-  const observation = await observeMachine(getHostShell(context, step.node), before);
+  const observation = await observeMachine(getHostShell(context, step.machine), before);
   const comparison = compareHealth(before, observation);
   const failed = listFailures(comparison.workloads.filter((judged) => judged.before !== undefined));
   const all = [...failed, ...listCrashingSinceTurn(comparison, step, context)];
@@ -145,7 +145,7 @@ export async function listLateFailures(step: MachineStep, context: RunContext): 
 
 /** Reads which services, mounts and containers of the baseline are still set up to run. */
 async function readConfiguredItems(step: MachineStep, before: MachineHealthBaseline, context: RunContext): Promise<MachineHealthBaseline> {
-  const hostShell = getHostShell(context, step.node);
+  const hostShell = getHostShell(context, step.machine);
   const observation = await observeMachine(hostShell, before);
   const fstab = await tryQuery(hostShell, fstabMountsAndSharesQuery);
   const configured = compareHealth(before, observation).workloads.filter(({ now }) => now?.startMode === 'boot' || isRunning(now));

@@ -21,14 +21,14 @@ export async function clearFailuresOfRepairedGuests({ ports }: Runtime, cluster:
   for (const run of runs) {
     const stored = await readRun(ports.store, run);
     if (!stored.readable || stored.state.phase !== 'finished') continue;
-    const { node, unrecoveredGuests = [] } = stored.state.nodesDone.find((turn) => turn.unrecoveredGuests !== undefined) ?? {};
+    const { machine, unrecoveredGuests = [] } = stored.state.nodesDone.find((turn) => turn.unrecoveredGuests !== undefined) ?? {};
     const records = await readMachineRecords(ports.store, cluster);
     const isOpen = (vmid: number): boolean =>
       records.some((record) => record.guest?.vmid === vmid && !record.isGone && listUnpassedTurns(record).some((turn) => turn.run === run));
     // The record of a failure names only one guest of each kind, which stands for the others.
     if (unrecoveredGuests.some(({ vmid }) => isOpen(vmid))) continue;
     const settled = unrecoveredGuests.filter(({ vmid }) =>
-      guests.every((guest) => guest.vmid !== vmid || (guest.node === node && isKnownToBeRunning(guest))),
+      guests.every((guest) => guest.vmid !== vmid || (guest.node === machine && isKnownToBeRunning(guest))),
     );
     // A guest that works on another node does not clear the kernel, but needs no way back either.
     const isDown = guests.some((guest) => !isKnownToBeRunning(guest) && unrecoveredGuests.some(({ vmid }) => vmid === guest.vmid));
@@ -37,7 +37,7 @@ export async function clearFailuresOfRepairedGuests({ ports }: Runtime, cluster:
         clearGuestFailures(
           forgetKernelWaysBack(trials, (record) => record.run === run && !isDown),
           cluster,
-          (other, { vmid }) => other === node && settled.some((guest) => guest.vmid === vmid),
+          (other, { vmid }) => other === machine && settled.some((guest) => guest.vmid === vmid),
         ),
       ),
     );

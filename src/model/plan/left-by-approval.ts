@@ -1,24 +1,27 @@
 /** Reads from a plan what it leaves out because it keeps to an approval. */
 import { isLeftOutByApproval } from '../packages/approved-versions.ts';
 import type { WithheldUpdate } from '../packages/package-set.ts';
-import type { Plan } from './plan.ts';
+import { type Plan, listPlannedTurns, getTurnMachine } from './plan.ts';
 
 export interface UpdatesLeftByApproval {
   readonly subject: string;
   readonly withheld: readonly WithheldUpdate[];
 }
 
-export function listUpdatesLeftByApproval({ nodePlans, machines = [], skippedMachines }: Plan): readonly UpdatesLeftByApproval[] {
+export function listUpdatesLeftByApproval(plan: Plan): readonly UpdatesLeftByApproval[] {
   return [
-    ...[...nodePlans, ...machines].map(({ node, set }) => ({ subject: node, withheld: set?.withheld?.filter(isLeftOutByApproval) ?? [] })),
-    ...skippedMachines.map(({ subject, leftByApproval = [] }) => ({ subject, withheld: leftByApproval })),
+    ...listPlannedTurns(plan).map((turn) => ({
+      subject: getTurnMachine(turn),
+      withheld: turn.set?.withheld?.filter(isLeftOutByApproval) ?? [],
+    })),
+    ...plan.skippedMachines.map(({ subject, leftByApproval = [] }) => ({ subject, withheld: leftByApproval })),
   ].filter(({ withheld }) => withheld.length > 0);
 }
 
 /** Lists the guests and other machines whose restart or whole turn is left out. */
 export function listMachinesLackingApproval({ machines = [], skippedMachines }: Plan): readonly string[] {
   return [
-    ...machines.filter(({ lacksApproval }) => lacksApproval).map(({ node }) => node),
+    ...machines.filter(({ lacksApproval }) => lacksApproval).map(({ machine }) => machine),
     ...skippedMachines.filter(({ lacksApproval }) => lacksApproval).map(({ subject }) => subject),
   ];
 }

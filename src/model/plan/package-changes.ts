@@ -1,6 +1,6 @@
 /** Lists each package change of a plan once, together with the machines that get it. */
 import { countSecurityUpdates, isSecurityUpdate, type PackageChange, type PackageSet } from '../packages/package-set.ts';
-import type { Plan } from './plan.ts';
+import { type Plan, listPlannedTurns, getTurnMachine } from './plan.ts';
 import type { QueryResult } from '../query-result.ts';
 import { pluralize } from '../text/format.ts';
 
@@ -17,13 +17,13 @@ export function describePackageCount(set: PackageSet): string {
 }
 
 /** Lists the plan's package changes, sorted by name. Machines that upgrade a package between the same two versions share one entry. */
-export function listPlannedPackageChanges({ nodePlans, machines = [] }: Plan): readonly PlannedPackageChange[] {
+export function listPlannedPackageChanges(plan: Plan): readonly PlannedPackageChange[] {
   const found = new Map<string, PlannedPackageChange>();
-  for (const { node, set } of [...nodePlans, ...machines])
-    for (const change of set?.changes ?? []) {
+  for (const turn of listPlannedTurns(plan))
+    for (const change of turn.set?.changes ?? []) {
       const { name, from, to } = change;
       const key = `${name} ${from ?? ''} ${to}`;
-      const nodes = [...(found.get(key)?.nodes ?? []), node];
+      const nodes = [...(found.get(key)?.nodes ?? []), getTurnMachine(turn)];
       found.set(key, { name, to, security: isSecurityUpdate(change), nodes, ...(from === undefined ? {} : { from }) });
     }
   return [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, change]) => change);

@@ -78,7 +78,7 @@ export interface NodePlan {
 
 export interface MachinePlan {
   readonly stage: string;
-  readonly node: string;
+  readonly machine: string;
   readonly steps: readonly MachineStep[];
   /** The other guests that are stopped or restarted for this machine. Use `listDisruptedGuests` to read it. */
   readonly disrupts?: readonly DisruptedGuest[];
@@ -113,6 +113,26 @@ export interface MachinePlan {
   readonly suspects?: readonly SuspectUpdate[];
   /** A remark for the user, such as why the machine has this position in the order. */
   readonly note?: string;
+}
+
+export type PlannedTurn = NodePlan | MachinePlan;
+type PlannedTurns = Pick<Plan, 'nodePlans' | 'machines'> | undefined;
+
+/** Lists the nodes' turns, and then those of the other machines. */
+export function listPlannedTurns(plan: PlannedTurns): readonly PlannedTurn[] {
+  return [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])];
+}
+
+export function getTurnMachine(turn: PlannedTurn): string {
+  return 'stage' in turn ? turn.machine : turn.node;
+}
+
+export function listPlannedMachines(plan: PlannedTurns): readonly string[] {
+  return listPlannedTurns(plan).map(getTurnMachine);
+}
+
+export function findPlannedTurn(plan: PlannedTurns, machine: string): PlannedTurn | undefined {
+  return listPlannedTurns(plan).find((turn) => getTurnMachine(turn) === machine);
 }
 
 export const restartCauseKinds = ['old-code', 'security-fix', 'unread-changelog', 'reboot-request', 'update-command'] as const;
@@ -285,8 +305,8 @@ export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade', 
 
 /** Lists the updates that are withheld or skipped on the machines that the plan does patch. */
 export function listSkippedUpdatesOfPlannedMachines(plan: Plan | undefined): readonly SkippedMachine[] {
-  return [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])].flatMap(({ node, set }) =>
-    listLeftOutUpdates(set ?? {}).map((why) => ({ subject: node, why })),
+  return listPlannedTurns(plan).flatMap((turn) =>
+    listLeftOutUpdates(turn.set ?? {}).map((why) => ({ subject: getTurnMachine(turn), why })),
   );
 }
 

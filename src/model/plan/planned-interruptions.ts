@@ -3,7 +3,7 @@
  * permissions, the digest and the admission gate all read it.
  */
 import { listDisruptedGuests } from './disrupted-guests.ts';
-import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from './plan.ts';
+import { type DisruptedGuest, type MachinePlan, type NodePlan, type Plan, listPlannedTurns, getTurnMachine } from './plan.ts';
 import { hasStepRole } from './step.ts';
 
 export interface PlannedInterruption {
@@ -19,8 +19,8 @@ export interface PlannedInterruption {
 }
 
 /** Lists the interruptions in the order of the turns. A guest appears once for each turn that interrupts it. */
-export function listPlannedInterruptions({ nodePlans, machines = [] }: Plan): readonly PlannedInterruption[] {
-  return [...nodePlans, ...machines].flatMap(listTurnInterruptions);
+export function listPlannedInterruptions(plan: Plan): readonly PlannedInterruption[] {
+  return listPlannedTurns(plan).flatMap(listTurnInterruptions);
 }
 
 function listTurnInterruptions(turn: NodePlan | MachinePlan): readonly PlannedInterruption[] {
@@ -28,7 +28,7 @@ function listTurnInterruptions(turn: NodePlan | MachinePlan): readonly PlannedIn
   const guests = listDisruptedGuests(turn).map((guest): PlannedInterruption => ({
     ...guest,
     kind: 'guest',
-    turn: turn.node,
+    turn: getTurnMachine(turn),
     certainty: 'certain',
   }));
   return [...listFreezes(turn), ...(own === undefined ? [] : [own]), ...guests];
@@ -37,12 +37,14 @@ function listTurnInterruptions(turn: NodePlan | MachinePlan): readonly PlannedIn
 function listFreezes(turn: NodePlan | MachinePlan): readonly PlannedInterruption[] {
   const guest = 'stage' in turn ? turn.steps.find(({ backup }) => backup?.freeze === 'copy')?.guest : undefined;
   if (guest === undefined) return [];
-  return [{ title: turn.node, kind: 'guest', vmid: guest.vmid, turn: turn.node, effect: 'freeze', certainty: 'possible' }];
+  return [
+    { title: getTurnMachine(turn), kind: 'guest', vmid: guest.vmid, turn: getTurnMachine(turn), effect: 'freeze', certainty: 'possible' },
+  ];
 }
 
 /** Returns the restart of the node, guest or machine that the turn patches, if the plan announces one. */
 export function findOwnRestart(turn: NodePlan | MachinePlan): PlannedInterruption | undefined {
-  const restart = { title: turn.node, turn: turn.node, effect: 'restart' } as const;
+  const restart = { title: getTurnMachine(turn), turn: getTurnMachine(turn), effect: 'restart' } as const;
   const hasStep = turn.steps.some((step) => step.kind === 'reboot' || hasStepRole(step, 'restart', 'rollback'));
   if (!('stage' in turn)) return hasStep ? { ...restart, kind: 'node', certainty: 'certain' } : undefined;
   if (!hasStep && turn.restartCauses === undefined) return undefined;

@@ -40,7 +40,7 @@ export function limitPossibleRestarts(plan: Plan, announced: Plan | undefined): 
   const restarted = new Set(announced?.machines?.flatMap((machinePlan) => findOwnRestart(machinePlan)?.title ?? []));
   return mapMachinePlans(plan, (machinePlan) => {
     const { restartCauses: _, ...limited } = machinePlan;
-    return restarted.has(machinePlan.node) ? machinePlan : limited;
+    return restarted.has(machinePlan.machine) ? machinePlan : limited;
   });
 }
 

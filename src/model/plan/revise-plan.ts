@@ -16,7 +16,7 @@ export function reviseNodePlan(plan: Plan, node: string, revise: (nodePlan: Node
 function reviseMachinePlan(plan: Plan, machine: string, revise: (machinePlan: MachinePlan) => MachinePlan): Plan {
   return {
     ...plan,
-    machines: (plan.machines ?? []).map((machinePlan) => (machinePlan.node === machine ? revise(machinePlan) : machinePlan)),
+    machines: (plan.machines ?? []).map((machinePlan) => (machinePlan.machine === machine ? revise(machinePlan) : machinePlan)),
   };
 }
 
@@ -80,10 +80,10 @@ export function replaceMachinePlans(
   stages: readonly string[],
   begun: ReadonlySet<string>,
 ): Plan {
-  const kept = plan.machines?.filter(({ stage, node }) => !stages.includes(stage) || begun.has(node)) ?? [];
-  const machines = fresh.machines.filter(({ node }) => !begun.has(node));
+  const kept = plan.machines?.filter(({ stage, machine }) => !stages.includes(stage) || begun.has(machine)) ?? [];
+  const machines = fresh.machines.filter(({ machine }) => !begun.has(machine));
   const skippedMachines = fresh.skippedMachines.filter(({ subject }) => !begun.has(subject));
-  const replaced = new Set([...stages, ...machines.map(({ node }) => node), ...skippedMachines.map(({ subject }) => subject)]);
+  const replaced = new Set([...stages, ...machines.map(({ machine }) => machine), ...skippedMachines.map(({ subject }) => subject)]);
   return {
     ...plan,
     machines: [...kept, ...machines],

@@ -27,7 +27,7 @@ export type StepId = string;
 interface StepBase {
   readonly id: StepId;
   /** The name of the machine that the step works on, which need not be a cluster node. */
-  readonly node: string;
+  readonly machine: string;
   /** The reason for the step, as shown in the plan and the journal. */
   readonly why: string;
 }

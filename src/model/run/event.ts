@@ -173,7 +173,7 @@ export type RunEvent =
   /** The upgrade that is about to start on this machine installs these packages too, or these versions instead of the planned ones. */
   | {
       readonly type: 'packages.added';
-      readonly node: string;
+      readonly machine: string;
       readonly changes: readonly PackageChange[];
       /** True if an interrupted attempt has installed them, so that the next one no longer lists them. */
       readonly wereInstalled?: true;
@@ -269,7 +269,7 @@ export type RunEvent =
   /** The run has finished working on a node or other machine, successfully or not. */
   | {
       readonly type: 'node.done';
-      readonly node: string;
+      readonly machine: string;
       /** Missing if the machine is a cluster node. */
       readonly stage?: string;
       readonly packages: number;
@@ -402,7 +402,7 @@ export type PartialStepResult =
 
 /** A node or machine that a cancelled run leaves failed, rolled back or partly patched. `left` describes its state and what remains to do. */
 export interface UnfinishedMachine extends TurnNotes {
-  readonly node: string;
+  readonly machine: string;
 }
 
 /**

@@ -48,7 +48,7 @@ export type RehearsalOutcome =
   | { readonly kind: 'stuck' | 'failed'; readonly why: string };
 
 export interface SimulatedNodePatchTiming {
-  readonly node: string;
+  readonly machine: string;
   readonly beganMs: number;
   readonly tookMs: number;
 }

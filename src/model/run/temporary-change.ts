@@ -20,6 +20,11 @@ interface NodeChangeBase<K extends string> {
   readonly node: string;
 }
 
+interface MachineChangeBase<K extends string> {
+  readonly kind: K;
+  readonly machine: string;
+}
+
 interface GuestChangeBase<K extends string> {
   readonly kind: K;
   readonly vmid: number;
@@ -126,8 +131,8 @@ export type TemporaryChange =
       /** True while the HA manager only ignores the guest, which has not been shut down. */
       readonly keepsRunning?: true;
     })
-  /** HA ignores the guest `node` during its rollback or restart. `back` is the step that hands it back. */
-  | (NodeChangeBase<'ha-ignored'> & {
+  /** HA ignores the guest during its rollback or restart. `back` is the step that hands it back. */
+  | (MachineChangeBase<'ha-ignored'> & {
       readonly sid: string;
       readonly back: MachineStep;
       readonly precondition?: string;
@@ -141,7 +146,7 @@ export type TemporaryChange =
   /**
    * The services of a machine that is not a cluster node were taken offline for patching. `back` is the step that brings them online again.
    */
-  | (NodeChangeBase<'closed'> & {
+  | (MachineChangeBase<'closed'> & {
       /** The names of the datastores or services that are offline. */
       readonly offlineServices: readonly string[];
       readonly text: string;
@@ -150,6 +155,12 @@ export type TemporaryChange =
       /** True if `back` has failed while guests were waiting for it. */
       readonly hasFailedToOpen?: true;
     });
+
+/** Returns the machine that was changed. For a guest that was moved or stopped, that is its node. */
+export function getChangedMachine(change: TemporaryChange): string {
+  if ('vmid' in change) return change.home;
+  return 'machine' in change ? change.machine : change.node;
+}
 
 export function isHaMaintenanceWithdrawn(node: string, changes: readonly TemporaryChange[]): boolean {
   return changes.some((change) => change.kind === 'ha-maintenance' && change.node === node && change.isWithdrawn === true);
@@ -166,7 +177,7 @@ export function isChangeForNonNodeMachine(change: TemporaryChange): boolean {
 
 /** Returns true for a guest that was shut down for a server that has not been brought back online. */
 export function isStoppedForOfflineServer(change: TemporaryChange, changes: readonly TemporaryChange[]): boolean {
-  return change.kind === 'guest-stopped' && changes.some((other) => other.kind === 'closed' && other.node === change.onBehalfOf);
+  return change.kind === 'guest-stopped' && changes.some((other) => other.kind === 'closed' && other.machine === change.onBehalfOf);
 }
 
 /** Such a guest waits only for one attempt to bring the server online, because its disks may be served by a service that still runs. */
@@ -333,14 +344,14 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     byHand: (change) => cmd`ha-manager set ${getServiceId(change)} --state ${posixQuote(change.requested)}`,
   },
   'ha-ignored': {
-    name: ({ node }) => `${node} ignored by HA`,
-    text: ({ node }) => `${node} was taken out of HA`,
+    name: ({ machine }) => `${machine} ignored by HA`,
+    text: ({ machine }) => `${machine} was taken out of HA`,
     byHand: ({ sid, requested = 'started' }) => cmd`ha-manager set ${posixQuote(sid)} --state ${posixQuote(requested)}`,
   },
   closed: {
-    name: ({ node, offlineServices }) => `${offlineServices.join(', ')} of ${node}`,
+    name: ({ machine, offlineServices }) => `${offlineServices.join(', ')} of ${machine}`,
     text: ({ text }) => text,
-    byHand: ({ node, byHand }) => rich`on ${node}: ${byHand}`,
+    byHand: ({ machine, byHand }) => rich`on ${machine}: ${byHand}`,
   },
   hook: {
     name: ({ call }) => `hook ${call.hook} for ${call.subject.title}`,
@@ -370,7 +381,7 @@ export function getTemporaryChangeId(change: TemporaryChange): string {
   if (change.kind === 'rebalance') return 'rebalance/cluster';
   if (change.kind === 'silence') return `silence/${change.turn}/${change.subject}`;
   if (change.kind === 'hook') return `hook/${change.call.hook}/${getHookSubjectId(change.call.subject)}`;
-  return 'vmid' in change ? `guest/${change.vmid}` : `${change.kind}/${change.node}`;
+  return 'vmid' in change ? `guest/${change.vmid}` : `${change.kind}/${getChangedMachine(change)}`;
 }
 
 export function getTemporaryChangeLabel(change: TemporaryChange): string {

@@ -75,7 +75,7 @@ export function describeWarnings(
       ({ subject, headline, needsUnlock, isDoubt, isRemainingWork, isRejectedInstall }) =>
         needsUnlock !== true &&
         !repeated.includes(headline) &&
-        !((isDoubt ?? isRemainingWork ?? isRejectedInstall) && state.nodesDone.some(({ node }) => node === subject)),
+        !((isDoubt ?? isRemainingWork ?? isRejectedInstall) && state.nodesDone.some(({ machine }) => machine === subject)),
     );
   return groupBy(warnings.reverse(), ({ subject, headline, advice }) => `${wasRolledBack(subject, state)}${headline}${advice}`).flatMap(
     (group) => {

@@ -65,7 +65,7 @@ function describeCause({ paused, postponed }: RunState, awaitsLateNode: boolean)
 /** Nobody has watched the cause since the pause began, so it is given as a past one. */
 export function describeLastingPause(state: RunState, nowMs: number, awaitsLateNode: boolean, advice = state.paused?.advice): Paragraph {
   const { atMs = state.lastAtMs, headline = 'of an unknown reason', code = 'asked' } = state.paused ?? {};
-  const node = state.steps.get(state.paused?.step ?? '')?.step.node ?? 'a node';
+  const node = state.steps.get(state.paused?.step ?? '')?.step.machine ?? 'a node';
   const waitsFor = awaitsLateNode ? `${node} to come back` : describePauseWaitCondition(code);
   const level = getPauseCodeProperties(code).severity === undefined ? 'urgent' : 'important';
   const cause = `the run paused at ${formatPastTime(atMs, nowMs)}, because ${headline}`;

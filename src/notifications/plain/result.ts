@@ -109,7 +109,7 @@ export function emphasizeNews(
   { nodesDone, nodeLimits = [] }: RunState,
 ): readonly Paragraph[] {
   const unfinished = new Set([
-    ...nodesDone.flatMap(({ node, stage, left }) => (stage === undefined && left.length > 0 ? node : [])),
+    ...nodesDone.flatMap(({ machine, stage, left }) => (stage === undefined && left.length > 0 ? machine : [])),
     ...nodeLimits.flatMap(({ nodes }) => nodes),
   ]);
   const staysImportant = ({ level, machines = [] }: Paragraph): boolean =>
@@ -190,13 +190,15 @@ function stateCauses(
 }
 
 function stateFailedRollback(turn: MachinePatchOutcome, state: RunState): MachineStatement {
-  const saved = state.copyChecks?.find(({ subject, copy }) => subject === turn.node && copy.run === state.run && isSavedState(copy))?.copy;
+  const saved = state.copyChecks?.find(
+    ({ subject, copy }) => subject === turn.machine && copy.run === state.run && isSavedState(copy),
+  )?.copy;
   const facts = omitUndefined({
-    failedRollback: judgeFailedRollback(turn.node, state),
+    failedRollback: judgeFailedRollback(turn.machine, state),
     isSaved: (saved !== undefined && (saved.backup?.leftOut.length ?? 0) === 0) || undefined,
   } as const);
   const outcome = describeFailedRollback(facts).map(toRemark);
-  return stateCauses(turn.node, 'important', 'notRolledBack', [...listRemainingCauses(turn), ...outcome]);
+  return stateCauses(turn.machine, 'important', 'notRolledBack', [...listRemainingCauses(turn), ...outcome]);
 }
 
 function listFinalFindings({ after, unhealthy = [], temporaryChanges }: RunState): readonly MachineStatement[] {
@@ -223,13 +225,13 @@ function listUnfinishedWork(state: RunState): readonly MachineStatement[] {
     ...state.nodesDone
       .filter((turn) => hasTurnFailed(turn) || listRemainingCauses(turn).length > 0)
       .map((turn) => {
-        if (judgeFailedRollback(turn.node, state) !== undefined) return stateFailedRollback(turn, state);
-        const failure = state.guestRollback?.title === turn.node ? 'failedAfterRollback' : 'failed';
+        if (judgeFailedRollback(turn.machine, state) !== undefined) return stateFailedRollback(turn, state);
+        const failure = state.guestRollback?.title === turn.machine ? 'failedAfterRollback' : 'failed';
         const condition = hasTurnFailed(turn) ? failure : wasTurnSkipped(turn, state) ? 'skipped' : 'unfinished';
-        const mayBeDown = turn.failed === true && (turn.packages > 0 || turn.rebooted) && !wasRolledBack(turn.node, state);
-        return stateCauses(turn.node, mayBeDown ? 'urgent' : 'important', condition, listRemainingCauses(turn));
+        const mayBeDown = turn.failed === true && (turn.packages > 0 || turn.rebooted) && !wasRolledBack(turn.machine, state);
+        return stateCauses(turn.machine, mayBeDown ? 'urgent' : 'important', condition, listRemainingCauses(turn));
       }),
-    ...(state.unfinished ?? []).map((turn) => stateCauses(turn.node, 'important', 'unfinished', listCauses(turn))),
+    ...(state.unfinished ?? []).map((turn) => stateCauses(turn.machine, 'important', 'unfinished', listCauses(turn))),
     ...listSkippedMachines(state)
       .filter((skip) => state.manualNode === undefined && !isSkippedAsUpToDate(skip) && skip.awaitsNextRestart !== true)
       .filter((skip) => !isSkipExpected(skip) || [skip.onlyNeedsRestart, skip.lacksApproval, skip.isOnHold].includes(true))
@@ -255,13 +257,13 @@ function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindi
   if (phase !== 'finished' && (rollback ?? manualNode) !== undefined) return [];
   if (rollback !== undefined) return [`${rollback.node} was rolled back to ${formatRollbackTarget(rollback)}`];
   if (manualNode !== undefined) return [formatDrainOutcome(state) ?? ''];
-  const rows = buildMachineStatusRows(state).filter(({ node }) => !troubled.includes(node));
+  const rows = buildMachineStatusRows(state).filter(({ machine }) => !troubled.includes(machine));
   const clauses = groupCompletedWork(rows, state).map(({ verb, machines }) => {
     const [first, second] = machines;
     const [one, many] = machines.every(({ done }) => done !== undefined && ranOnlyUpdateCommand(done) && done.hasNewerUpdates !== true)
       ? ['ran its update command without trouble', 'ran their update commands without trouble']
       : [`was ${verb}`, `were ${verb}`];
-    return second === undefined ? `${getShortName(first?.node ?? '')} ${one}` : `${formatMachineCounts(machines)} ${many}`;
+    return second === undefined ? `${getShortName(first?.machine ?? '')} ${one}` : `${formatMachineCounts(machines)} ${many}`;
   });
   if (clauses.length > 0) return [formatList(clauses)];
   if (hasFindings) return [];

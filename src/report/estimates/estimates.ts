@@ -4,7 +4,7 @@
  * If a step has run far longer than usual, no estimate is given for that step or any later one, because a wrong estimate is worse than no
  * estimate.
  */
-import type { Plan } from '../../model/plan/plan.ts';
+import { type Plan, listPlannedTurns } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import { findStepKindProperties } from '../../model/plan/step-traits.ts';
 import { isMachineStep, getStepKindWithoutStage, type Step, type StepName } from '../../model/plan/step.ts';
@@ -54,7 +54,7 @@ export function estimateMachineEndTimes(
     if (remaining === undefined) return ends;
     medianMs += remaining.middle;
     variance += remaining.variance;
-    ends.set(row.node, { p50: nowMs + medianMs, p95: nowMs + medianMs + Math.sqrt(variance) });
+    ends.set(row.machine, { p50: nowMs + medianMs, p95: nowMs + medianMs + Math.sqrt(variance) });
   }
   return ends;
 }
@@ -78,7 +78,7 @@ function sumMedianDurations(steps: readonly Step[], state: Pick<RunState, 'plan'
 /** Estimates the duration of a run, or returns `undefined` if a long step of a node has never been measured. */
 export function estimateRunDurationMs(plan: Plan, earlierRuns: readonly RunState[]): number | undefined {
   const stats = buildStepDurationStats(earlierRuns);
-  const steps = [...plan.nodePlans, ...(plan.machines ?? [])].flatMap((nodePlan): readonly Step[] => nodePlan.steps);
+  const steps = listPlannedTurns(plan).flatMap((nodePlan): readonly Step[] => nodePlan.steps);
   const turnsMs = sumMedianDurations(steps, { plan }, stats);
   // All nodes refresh their package lists and download packages in parallel at the start of the run, so these steps count only once.
   const [refresh, fetch] = (['refresh', 'fetch'] as const).map((kind) => stats.estimate('', kind)?.p50 ?? 0);
@@ -114,7 +114,7 @@ export function estimateGuestDowntimes(plan: Plan, earlierRuns: readonly RunStat
 function listStepsWhileStopped({ turn, vmid }: PlannedInterruption, { nodePlans, machines = [] }: Plan): readonly Step[] {
   const nodePlan = nodePlans.find(({ node }) => node === turn);
   if (nodePlan === undefined) {
-    const steps = machines.find(({ node }) => node === turn)?.steps ?? [];
+    const steps = machines.find(({ machine }) => machine === turn)?.steps ?? [];
     return steps.slice(findStepIndex(steps, 'shut-guests') + 1, findStepIndex(steps, 'start-guests'));
   }
   const { steps, guests } = nodePlan;
@@ -157,8 +157,8 @@ function estimateStep(state: Pick<RunState, 'plan'>, step: Step, stats: StepDura
     const hasDefault = usuallyS !== undefined && (isMachineStep(step) || usuallyS < longStepS);
     return hasDefault ? defaultDurationPercentiles(usuallyS) : undefined;
   }
-  if (step.kind !== 'drain' && step.kind !== 'return') return stats.estimate(step.node, getStepDurationCategory(step));
-  const bytes = getEvacuatedMemoryBytes(state, step.node);
+  if (step.kind !== 'drain' && step.kind !== 'return') return stats.estimate(step.machine, getStepDurationCategory(step));
+  const bytes = getEvacuatedMemoryBytes(state, step.machine);
   // Draining takes no time if no guest has to leave the node.
-  return bytes === 0 ? { p50: 0, p95: 0 } : stats.estimate(step.node, step.kind, bytes);
+  return bytes === 0 ? { p50: 0, p95: 0 } : stats.estimate(step.machine, step.kind, bytes);
 }

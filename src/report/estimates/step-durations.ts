@@ -29,7 +29,7 @@ export interface StepDurationStats {
 }
 
 interface Sample {
-  readonly node: string;
+  readonly machine: string;
   readonly kind: StepDurationCategory;
   readonly ms: number;
   /** The total memory of the guests that were moved. It matters only for the drain and return steps. */
@@ -56,7 +56,7 @@ export function buildStepDurationStats(runs: readonly RunState[]): StepDurationS
     isMeasured: (kind) => getSamplesByKind(kind).length > 0,
     estimate: (node, kind, movedBytes) => {
       const all = getSamplesByKind(kind);
-      const own = all.filter((sample) => sample.node === node);
+      const own = all.filter((sample) => sample.machine === node);
       const relevant = own.length >= minOwnSamples ? own : all;
       if (kind === 'drain' || kind === 'return') return estimateMigrations(relevant, movedBytes);
       if (relevant.length > 0) return computePercentiles(relevant.map(({ ms }) => ms));
@@ -96,7 +96,7 @@ function measureStepMs(known: StepState, { node, pauses }: RunState): number | u
   if (known.status !== 'done' || known.step.id.startsWith('put-back/')) return undefined;
   const { step, how, firstAtMs, startedAtMs, endedAtMs } = known;
   if (how === 'ran' && firstAtMs === undefined) return known.tookMs;
-  if (step.kind !== 'reboot' || step.node !== node) return undefined;
+  if (step.kind !== 'reboot' || step.machine !== node) return undefined;
   const ms = endedAtMs - startedAtMs;
   const wasPaused = pauses.some((pause) => pause.startedAtMs >= startedAtMs && pause.startedAtMs <= endedAtMs);
   return ms > 0 && ms <= maxOwnRebootMs && !wasPaused ? ms : undefined;
@@ -111,7 +111,7 @@ function getSamples(state: RunState): readonly Sample[] {
     const { step } = stepState;
     const ms = measureStepMs(stepState, state);
     if (ms === undefined) return [];
-    return [{ node: step.node, kind: getStepDurationCategory(step), ms, bytes: getEvacuatedMemoryBytes(state, step.node) ?? 0 }];
+    return [{ machine: step.machine, kind: getStepDurationCategory(step), ms, bytes: getEvacuatedMemoryBytes(state, step.machine) ?? 0 }];
   });
   samplesCache.set(state, samples);
   return samples;

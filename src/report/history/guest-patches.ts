@@ -41,21 +41,21 @@ export interface GuestPatch {
 
 /** Without a `uid`, a journal cannot tell a renamed guest from an earlier one with its VMID, so both count. */
 export function findGuestPatch(state: RunState, guest: GuestFingerprint): GuestPatch | undefined {
-  const turn = state.plan?.machines?.find(({ node, steps }) => {
-    const planned = parseGuestTitle(node);
+  const turn = state.plan?.machines?.find(({ machine, steps }) => {
+    const planned = parseGuestTitle(machine);
     return (
       planned !== undefined && isSameGuest(guest, { kind: planned.kind, vmid: planned.vmid, ...omitUndefined({ uid: steps[0]?.guestUid }) })
     );
   });
-  return turn && findMachinePatch(state, turn.node);
+  return turn && findMachinePatch(state, turn.machine);
 }
 
 /** This works for nodes and other machines too. */
 export function findMachinePatch(state: RunState, machine: string): GuestPatch | undefined {
   const result = judgePatch(machine, state);
   if (result === undefined) return undefined;
-  const turn = state.plan?.machines?.find(({ node }) => node === machine);
-  const done = state.nodesDone.find(({ node }) => node === machine);
+  const turn = state.plan?.machines?.find(({ machine: title }) => title === machine);
+  const done = state.nodesDone.find(({ machine: title }) => title === machine);
   const { changes, removals: removed } = getInstalledPackages(machine, state).set;
   const packages = wasRolledBack(machine, state) ? (state.guestRollback?.updates ?? turn?.set?.changes ?? []) : changes;
   const rebooted = done?.rebooted === true || listRebootedMachines(state).includes(machine);
@@ -70,7 +70,7 @@ function judgePatch(machine: string, state: RunState): GuestPatchResult | undefi
   const result = judgeTurn(machine, state);
   if (result === undefined || result === 'skipped') return undefined;
   if (result === 'verified' || result === 'work-left') return findDoubt(machine, state) === undefined ? 'verified' : 'doubtful';
-  return state.nodesDone.some(({ node }) => node === machine) ? 'failed' : 'unverified';
+  return state.nodesDone.some(({ machine: title }) => title === machine) ? 'failed' : 'unverified';
 }
 
 /** @param title - The guest's present title. */

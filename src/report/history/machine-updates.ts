@@ -31,7 +31,7 @@ export function getMachineKey(title: string): string {
 }
 
 export function listRecordedUpdates(state: RunState): readonly RecordedUpdate[] {
-  const machines = new Set([...state.steps.values(), ...state.droppedSteps].map(({ step }) => step.node));
+  const machines = new Set([...state.steps.values(), ...state.droppedSteps].map(({ step }) => step.machine));
   return [...machines].flatMap((machine) => {
     const patch = findMachinePatch(state, machine);
     return patch === undefined ? [] : [toRecordedUpdate(patch, state)];
@@ -40,7 +40,7 @@ export function listRecordedUpdates(state: RunState): readonly RecordedUpdate[] 
 
 function toRecordedUpdate({ packages, ...patch }: GuestPatch, state: RunState): RecordedUpdate {
   const { rollback, guestRollback } = state;
-  const guestUid = state.plan?.machines?.find(({ node }) => node === patch.machine)?.steps[0]?.guestUid;
+  const guestUid = state.plan?.machines?.find(({ machine }) => machine === patch.machine)?.steps[0]?.guestUid;
   const update: MachineUpdate = {
     ...patch,
     ...omitUndefined({ guestUid }),

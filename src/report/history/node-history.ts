@@ -37,7 +37,7 @@ export function getNodePatchHistory(runs: readonly RunState[], node: string): re
 
 /** Returns `undefined` if the run finished neither an upgrade nor a reboot on the node. */
 export function getNodePatchRecord(state: RunState, node: string): NodePatchRecord | undefined {
-  const row = buildMachineStatusRows(state).find((other) => other.node === node);
+  const row = buildMachineStatusRows(state).find((other) => other.machine === node);
   if (row?.stage !== undefined) return getMachinePatchRecord(state, row);
   const upgrade = state.steps.get(buildNodeStepId(node, 'upgrade'));
   const reboot = state.steps.get(buildNodeStepId(node, 'reboot'));
@@ -62,11 +62,11 @@ export function getNodePatchRecord(state: RunState, node: string): NodePatchReco
 }
 
 /** Builds the patch record of a machine that is not a Proxmox VE node. A turn that did not succeed counts if it has left packages installed. */
-function getMachinePatchRecord(state: RunState, { node, status, done, tookMs }: MachineStatusRow): NodePatchRecord | undefined {
-  const { changes: packages, removals: removed } = getInstalledPackages(node, state).set;
+function getMachinePatchRecord(state: RunState, { machine, status, done, tookMs }: MachineStatusRow): NodePatchRecord | undefined {
+  const { changes: packages, removals: removed } = getInstalledPackages(machine, state).set;
   if (status !== 'done' && packages.length === 0) return undefined;
-  const { atMs = state.lastAtMs, left = state.unfinished?.find((other) => other.node === node)?.left ?? [] } = done ?? {};
-  const rebooted = done?.rebooted === true || listRebootedMachines(state).includes(node);
+  const { atMs = state.lastAtMs, left = state.unfinished?.find((other) => other.machine === machine)?.left ?? [] } = done ?? {};
+  const rebooted = done?.rebooted === true || listRebootedMachines(state).includes(machine);
   return { run: state.run, atMs, packages, removed, rebooted, ...omitUndefined({ tookMs }), left };
 }
 

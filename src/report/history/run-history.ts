@@ -34,7 +34,9 @@ export function isUneventfulRun(state: RunState): boolean {
   if (isIdleRun(state)) return true;
   const { trigger, pauses, nodesDone } = state;
   if (trigger !== 'timer' || pauses.length > 0 || nodesDone.length === 0 || getRunOutcome(state) !== 'finished') return false;
-  return nodesDone.every(({ node, packages, rebooted }) => packages === 0 && !rebooted && hasUpdateCommandChangedNothing(node, state));
+  return nodesDone.every(
+    ({ machine, packages, rebooted }) => packages === 0 && !rebooted && hasUpdateCommandChangedNothing(machine, state),
+  );
 }
 
 /** @param startsMs - When each of the omitted runs began. */
@@ -104,7 +106,7 @@ interface RunOverview {
 }
 
 interface NodeDiff {
-  readonly node: string;
+  readonly machine: string;
   /** What each of the two runs changed on the node. An element is `undefined` if the corresponding run did not change the node. */
   readonly works: readonly [NodePatchRecord | undefined, NodePatchRecord | undefined];
   /** The packages that both runs upgraded, but to different versions. */
@@ -114,7 +116,9 @@ interface NodeDiff {
 }
 
 export function compareRuns(a: RunState, b: RunState): RunComparison {
-  const nodes = [...new Set([a, b].flatMap((state) => [...state.steps.values()].map(({ step }) => step.node)))].sort(compareNamesNaturally);
+  const nodes = [...new Set([a, b].flatMap((state) => [...state.steps.values()].map(({ step }) => step.machine)))].sort(
+    compareNamesNaturally,
+  );
   return {
     runs: [toRunOverview(a), toRunOverview(b)],
     nodes: nodes
@@ -139,7 +143,7 @@ function compareNodeWork(node: string, a: NodePatchRecord | undefined, b: NodePa
     return other === undefined || other === to ? [] : [{ name, to: [to, other] as const }];
   });
   const listMissingFrom = (mine: Map<string, string>, other: Map<string, string>) => [...mine.keys()].filter((name) => !other.has(name));
-  return { node, works: [a, b], versions: both, only: [listMissingFrom(toA, toB), listMissingFrom(toB, toA)] };
+  return { machine: node, works: [a, b], versions: both, only: [listMissingFrom(toA, toB), listMissingFrom(toB, toA)] };
 }
 
 /** Step durations that differ by less than this between two runs are treated as equal. */
@@ -166,13 +170,13 @@ export function formatRunComparison({ runs: [a, b], nodes, times: changed }: Run
   const colourize = createColourizer(colour);
   const formatOverview = ({ run, beganAtMs, outcome, tookMs }: RunOverview) =>
     `run ${run}, ${formatDateTime(beganAtMs)}, ${outcome} after ${formatDuration(tookMs)}`;
-  const name = Math.max(0, ...nodes.map(({ node }) => node.length), ...changed.map(({ kind }) => kind.length)) + 2;
+  const name = Math.max(0, ...nodes.map(({ machine }) => machine.length), ...changed.map(({ kind }) => kind.length)) + 2;
   return [
     ...wrapWithIndent('- ', formatOverview(a), width),
     ...wrapWithIndent('+ ', formatOverview(b), width),
-    ...nodes.flatMap(({ node, works: records, versions, only }) => [
+    ...nodes.flatMap(({ machine, works: records, versions, only }) => [
       '',
-      colourize('bold', node),
+      colourize('bold', machine),
       ...wrapWithIndent('  - ', records[0] === undefined ? 'nothing was done' : formatNodePatchRecord(records[0]), width),
       ...wrapWithIndent('  + ', records[1] === undefined ? 'nothing was done' : formatNodePatchRecord(records[1]), width),
       ...versions.flatMap((change) => wrapWithIndent('  ', `${change.name}: ${change.to[0]}, then ${change.to[1]}`, width)),

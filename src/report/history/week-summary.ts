@@ -36,7 +36,7 @@ export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunS
     ...(rollbacks === 0 ? [] : [pluralize(rollbacks, 'rollback')]),
     ...(incomplete === 0 ? [] : [pluralize(incomplete, 'incomplete run')]),
   ];
-  const failed = new Set(runs.flatMap(({ nodesDone }) => nodesDone.filter(hasTurnFailed).map(({ node }) => getShortName(node))));
+  const failed = new Set(runs.flatMap(({ nodesDone }) => nodesDone.filter(hasTurnFailed).map(({ machine }) => getShortName(machine))));
   const names = failed.size === 0 ? '' : ` for ${failed.size > 3 ? `${failed.size} machines` : formatList([...failed])}`;
   const remark = `, with ${formatList(trouble)}${names}${isAllSolved ? '. That has been resolved' : ''}`;
   return `In the last 7 days, ${pluralize(runs.length, 'other run')} ${formatList(work)}${trouble.length === 0 ? '' : remark}.`;

@@ -76,7 +76,7 @@ export function renderRunTimelineHtml(report: RunReport, stepsTable: SafeHtml): 
   );
   const lanes = [
     ...(shared.length === 0 ? [] : lane('all nodes', shared)),
-    ...nodes.flatMap((node) => lane(node.node, node.spans)),
+    ...nodes.flatMap((node) => lane(node.machine, node.spans)),
     ...(pauses.length === 0 ? [] : [markup`<div class="lane">paused</div>\n`, bar(pauses.map(describePause).join('; '), pauseSegments)]),
   ];
   const used = new Set([...shared, ...nodes.flatMap((node) => node.spans)].map((span) => getColourClass(span.kind)));

@@ -18,6 +18,8 @@ import {
   type ReplacedRun,
   type MigrationPlanSummary,
   type NodePlan,
+  listPlannedMachines,
+  listPlannedTurns,
 } from '../../model/plan/plan.ts';
 import { describeProtection } from '../../model/plan/protection.ts';
 import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
@@ -52,11 +54,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
   const stats = buildStepDurationStats(earlierRuns);
   const { nodePlans, machines = [] } = plan;
   const skipped = plan.skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped));
-  const names = [
-    ...[...nodePlans, ...machines].map((nodePlan) => nodePlan.node),
-    ...skipped.map(({ subject }) => subject),
-    ...(plan.hooks ?? []).map(({ name }) => name),
-  ];
+  const names = [...listPlannedMachines(plan), ...skipped.map(({ subject }) => subject), ...(plan.hooks ?? []).map(({ name }) => name)];
   const nameWidth = Math.max(6, ...names.map(getDisplayWidth)) + 2;
   const upToDate = formatUpToDateMachines(plan);
   const stages = [...new Set(machines.map(({ stage }) => stage))];
@@ -164,7 +162,7 @@ function chooseEmptyPlanHeadline({ skippedMachines }: Plan): string {
 
 /** Describes in words what a run will do to one machine and its guests. */
 export interface MachinePlanDescription {
-  readonly node: string;
+  readonly machine: string;
   readonly facts: readonly RichText[];
 }
 
@@ -179,14 +177,14 @@ export function describeNodePlan(
   nodePlans: readonly NodePlan[],
   stats = buildStepDurationStats([]),
 ): MachinePlanDescription {
-  return { node: nodePlan.node, facts: listNodeFacts(nodePlan, nodePlans[index - 1], listUnmovableGuests(nodePlan, nodePlans), stats) };
+  return { machine: nodePlan.node, facts: listNodeFacts(nodePlan, nodePlans[index - 1], listUnmovableGuests(nodePlan, nodePlans), stats) };
 }
 
 export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescription {
-  const { node, plannedWork, note, restartCauses = [] } = machinePlan;
+  const { machine, plannedWork, note, restartCauses = [] } = machinePlan;
   const stopped = listDisruptedGuests(machinePlan).map(({ title }) => title);
   return {
-    node,
+    machine,
     facts: [
       ...plannedWork,
       ...(findOwnRestart(machinePlan)?.certainty === 'possible' ? [describePossibleRestart(restartCauses)] : []),
@@ -207,14 +205,14 @@ function extractSharedFacts(turns: readonly MachinePlanDescription[]): readonly 
   if (shared.length === 0) return turns;
   const texts = shared.map(String);
   return [
-    { node: `all ${turns.length}`, facts: shared },
-    ...turns.map(({ node, facts }) => ({ node, facts: facts.filter((fact) => !texts.includes(String(fact))) })),
+    { machine: `all ${turns.length}`, facts: shared },
+    ...turns.map(({ machine, facts }) => ({ machine, facts: facts.filter((fact) => !texts.includes(String(fact))) })),
   ];
 }
 
 function formatTurns(turns: readonly MachinePlanDescription[], nameWidth: number, width: number): readonly string[] {
-  const rows = turns.map(({ node, facts }) => ({
-    head: `  ${padToWidth(node, nameWidth)}`,
+  const rows = turns.map(({ machine, facts }) => ({
+    head: `  ${padToWidth(machine, nameWidth)}`,
     facts: facts.map((fact) => toSingleLineText(fact)),
   }));
   const flat = rows.map(({ head, facts }) => `${head}${facts.join('; ')}`.trimEnd());
@@ -371,13 +369,13 @@ function formatGuestMemory(guests: readonly GuestEvacuation[]): string {
  */
 export function formatPlanSummary(plan: Plan, earlierRuns: readonly RunState[]): string {
   if (isEmptyPlan(plan)) return chooseEmptyPlanHeadline(plan);
-  const { nodePlans, machines = [] } = plan;
-  const packages = [...nodePlans, ...machines].reduce((sum, { set }) => sum + (set?.changes.length ?? 0), 0);
+  const { nodePlans } = plan;
+  const packages = listPlannedTurns(plan).reduce((sum, { set }) => sum + (set?.changes.length ?? 0), 0);
   const reboots = nodePlans.filter(({ rebootReasons }) => rebootReasons.length > 0).length;
   const cephRestarts = listPlannedCephRestarts(nodePlans.flatMap(({ steps }) => steps)).length;
   const ms = estimateRunDurationMs(plan, earlierRuns);
   return [
-    ...formatMachineCountsByKind([...nodePlans, ...machines]),
+    ...formatMachineCountsByKind(listPlannedTurns(plan)),
     ...(packages === 0 ? [] : [pluralize(packages, 'package')]),
     ...(reboots === 0 ? [] : [pluralize(reboots, 'reboot')]),
     ...(cephRestarts === 0 ? [] : [pluralize(cephRestarts, 'Ceph daemon restart')]),

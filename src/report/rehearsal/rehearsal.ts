@@ -98,9 +98,9 @@ function formatFreeMemory({ node, freeBytes }: NonNullable<ClusterSpareCapacity[
 function formatTurnTable({ turns, margins }: RehearsalResult, width: number): readonly string[] {
   if (turns.length === 0) return [];
   const rows = turns.map((turn) => {
-    const margin = margins.find((item) => item.node === turn.node);
+    const margin = margins.find((item) => item.node === turn.machine);
     return [
-      turn.node,
+      turn.machine,
       formatDuration(turn.beganMs),
       formatDuration(turn.tookMs),
       margin === undefined ? 'stays up' : margin.votes === undefined ? '' : `${margin.votes.left} (${margin.votes.needed} needed)`,

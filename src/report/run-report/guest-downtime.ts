@@ -133,7 +133,7 @@ export function listUnconfirmedStops(state: RunState): readonly UnconfirmedStop[
     const [kind, atMs] = [getStepKindWithoutStage(step.kind), known.startedAtMs];
     if (kind === 'shut-guests') return (step.dependants ?? []).map(({ vmid, title }) => ({ vmid, title, how: 'shutdown', atMs }));
     if (step.guest === undefined || (kind !== 'restart' && kind !== 'shut-down')) return [];
-    return [{ vmid: step.guest.vmid, title: step.node, how: kind === 'restart' ? kind : 'shutdown', atMs }];
+    return [{ vmid: step.guest.vmid, title: step.machine, how: kind === 'restart' ? kind : 'shutdown', atMs }];
   });
 }
 
@@ -213,13 +213,13 @@ function listRollbackOutages(state: TimedRun): readonly Outage[] {
     if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getStepKindWithoutStage(step.kind) !== 'shut-down')
       return [];
     const { vmid } = step.guest;
-    const verification = state.steps.get(`${getStepStageName(step)}/${step.node}/${'prove' satisfies StepName}`);
+    const verification = state.steps.get(`${getStepStageName(step)}/${step.machine}/${'prove' satisfies StepName}`);
     const toMs = verification?.status === 'done' ? verification.endedAtMs : findRecoveryTimeMs(vmid, known.endedAtMs, state);
     const watchedMs = verification?.status === 'done' ? verification.watchedMs : undefined;
     return [
       {
         vmid,
-        title: step.node,
+        title: step.machine,
         span: [known.firstAtMs ?? known.startedAtMs, toMs],
         watchedMs,
         includesBoot: verification?.status === 'done',
@@ -245,11 +245,11 @@ function listPatchRestartOutages({ steps, haActions }: RunState): readonly Outag
     if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getStepKindWithoutStage(step.kind) !== 'restart')
       return [];
     // The HA manager has restarted this guest, for a time that proxroll has not measured.
-    if (known.remembered['hasRestarted'] === true && haActions.some(({ title, restarted }) => title === step.node && restarted === true))
+    if (known.remembered['hasRestarted'] === true && haActions.some(({ title, restarted }) => title === step.machine && restarted === true))
       return [];
     // The step ends when the guest runs a command, which a container does before it has booted.
     const includesBoot = step.guest.kind === 'qemu';
-    return [{ vmid: step.guest.vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, known.endedAtMs], includesBoot }];
+    return [{ vmid: step.guest.vmid, title: step.machine, span: [known.firstAtMs ?? known.startedAtMs, known.endedAtMs], includesBoot }];
   });
 }
 
@@ -273,7 +273,7 @@ function listFailedRestartOutages(state: TimedRun): readonly Outage[] {
     const rollback = listRollbackOutages(state).find((outage) => outage.vmid === vmid);
     const downAtMs = following?.how === 'start' ? following.startedAtMs : known.wentDown && fromMs;
     const toMs = rollback?.span[1] ?? (downAtMs === undefined ? undefined : findRecoveryTimeMs(vmid, downAtMs, state));
-    return toMs === undefined ? [] : [{ ...rollback, vmid, title: step.node, span: [fromMs, toMs] }];
+    return toMs === undefined ? [] : [{ ...rollback, vmid, title: step.machine, span: [fromMs, toMs] }];
   });
 }
 

@@ -121,7 +121,7 @@ export interface PackageReport extends PackageChange {
 
 export interface NodeReport extends Pick<
   MachineStatusRow,
-  'node' | 'stage' | 'plannedWork' | 'outcome' | 'status' | 'beganAtMs' | 'tookMs'
+  'machine' | 'stage' | 'plannedWork' | 'outcome' | 'status' | 'beganAtMs' | 'tookMs'
 > {
   /** This is set if the machine's update failed and the run continued without it. */
   readonly failed?: true;
@@ -248,19 +248,19 @@ function buildNodeReport(
   all: readonly StepTimeSpan[],
   earlierRuns: readonly RunState[],
 ): NodeReport {
-  const { node } = row;
-  const spans = all.filter((span) => span.node === node && !sharedKinds.has(span.kind));
-  const nodePlan = state.plan?.nodePlans.find((other) => other.node === node);
-  const upgrade = state.steps.get(`pve/${node}/upgrade`);
-  const machine = state.plan?.machines?.find((other) => other.node === node);
-  const installed = getInstalledPackages(node, state);
+  const { machine: title } = row;
+  const spans = all.filter((span) => span.machine === title && !sharedKinds.has(span.kind));
+  const nodePlan = state.plan?.nodePlans.find((other) => other.node === title);
+  const upgrade = state.steps.get(`pve/${title}/upgrade`);
+  const machine = state.plan?.machines?.find((other) => other.machine === title);
+  const installed = getInstalledPackages(title, state);
   const isInstalled = installed.extent === 'all' || installed.extent === 'part';
   const planned: PackageSet | undefined = upgrade?.step.kind === 'upgrade' ? upgrade.step.set : (nodePlan ?? machine)?.set;
   const set = isInstalled ? installed.set : planned;
   const restart = spans.filter((span) => span.kind === 'reboot' && span.untouched !== true).at(-1);
-  const before = readTurn(state, node).baseline;
+  const before = readTurn(state, title).baseline;
   return {
-    node,
+    machine: title,
     ...omitUndefined({ stage: row.stage, plannedWork: row.plannedWork, failed: row.done?.failed }),
     ...(isRepairedGuest(row, state) && { isRepaired: true }),
     outcome: row.outcome,

@@ -66,9 +66,9 @@ export function listUnfinishedWorkInReport({
 }: RunReport): readonly UnfinishedPatchWorkItem[] {
   return [
     ...nodes
-      .filter(({ node }) => node !== drained?.node)
-      .flatMap(({ node, endedAtMs, result: { label, what, remaining } }) =>
-        (endedAtMs === undefined ? [what === '' ? label : `${label}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
+      .filter(({ machine }) => machine !== drained?.node)
+      .flatMap(({ machine, endedAtMs, result: { label, what, remaining } }) =>
+        (endedAtMs === undefined ? [what === '' ? label : `${label}, ${what}`] : remaining).map((why) => ({ subject: machine, why })),
       ),
     ...skippedUpdates,
     ...skippedMachines
@@ -126,7 +126,7 @@ function buildNodesSection(report: RunReport): ReportSection {
   const upToDate = formatUpToDateMachines(report);
   const hasEstimates = nodes.some(({ planned }) => planned?.expectedMs !== undefined);
   const rows = nodes.map((node): readonly ReportCell[] => [
-    node.node,
+    node.machine,
     [{ text: node.isRepaired ? repairedGuestLabel : node.result.label, as: report.outcome === 'drained' ? 'warn' : getResultTone(node) }],
     formatPlannedNodeUpdate(node),
     joinText([...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining], '; ') || '–',
@@ -227,7 +227,7 @@ function groupByPackageSet(nodes: readonly NodeReport[]): readonly Group[] {
 
 function buildPackagesTable(group: Group): ReportTable {
   const [{ packages, packagesAre, removed, keptBack }] = group;
-  const names = group.map(({ node }) => node).join(', ');
+  const names = group.map(({ machine }) => machine).join(', ');
   const security = packages.filter((change) => change.security).length;
   return {
     caption: `Packages ${packagesAre} on ${names}`,
@@ -253,12 +253,12 @@ function buildPackageRow({ name, from, to, origin, security }: PackageReport): r
 }
 
 function buildRebootsSection({ nodes }: RunReport): ReportSection {
-  const rows = nodes.flatMap(({ node, reboot, kernelBefore, kernelAfter }): readonly (readonly ReportCell[])[] => {
+  const rows = nodes.flatMap(({ machine, reboot, kernelBefore, kernelAfter }): readonly (readonly ReportCell[])[] => {
     if (reboot === undefined) return [];
     const kernel = kernelAfter === undefined ? '–' : `${kernelBefore ?? 'unknown'} → ${kernelAfter}`;
     return [
       [
-        node,
+        machine,
         reboot.why,
         [{ text: kernel, as: 'code' }],
         formatTimeOfDay(reboot.atMs),
@@ -427,7 +427,7 @@ export function buildReportStepsTable({ nodes, shared, phase }: RunReport): Repo
     caption: 'Steps',
     columns: [{ title: 'Step' }, { title: 'Began' }, { title: 'Took', kind: 'figures' }, { title: 'Reason and result', kind: 'long' }],
     rows: spans.map((span) => [
-      `${span.node} ${formatStepName(span.kind)}`,
+      `${span.machine} ${formatStepName(span.kind)}`,
       formatTimeOfDay(span.startedAtMs),
       took(span),
       [span.why, span.detail ?? '', span.foundDone ? 'found already done' : '', ...span.retries.map(({ detail }) => `retried: ${detail}`)]

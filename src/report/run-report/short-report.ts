@@ -25,7 +25,7 @@ export function formatShortRunReport(
   const colourize = createColourizer(colour);
   const explained = new Set([
     ...paragraphs.flatMap(({ machines = [] }) => machines),
-    ...report.nodes.flatMap(({ node, endedAtMs }) => (endedAtMs === undefined ? node : [])),
+    ...report.nodes.flatMap(({ machine, endedAtMs }) => (endedAtMs === undefined ? machine : [])),
   ]);
   const leftOut = listUnfinishedWorkInReport(report).filter(({ subject }) => !explained.has(subject));
   return [
@@ -56,7 +56,7 @@ function formatMachineTable({ nodes }: RunReport, state: RunState, width: number
   ];
   const rows = nodes.map((node) => ({
     cells: [
-      node.node,
+      node.machine,
       node.isRepaired ? repairedGuestLabel : node.result.label,
       summarizeChanges(node, state) || '–',
       node.tookMs === undefined ? '–' : formatDuration(node.tookMs),
@@ -66,14 +66,14 @@ function formatMachineTable({ nodes }: RunReport, state: RunState, width: number
 }
 
 /** The result of a patched machine gives the reason for its restart too, which would take several lines. */
-function summarizeChanges({ node, stage, outcome, packages, result }: NodeReport, { plan, nodesDone }: RunState): string {
+function summarizeChanges({ machine: title, stage, outcome, packages, result }: NodeReport, { plan, nodesDone }: RunState): string {
   if (stage === undefined || outcome !== 'done' || packages.length === 0) return result.what;
-  const steps = plan?.machines?.find((machine) => machine.node === node)?.steps ?? [];
+  const steps = plan?.machines?.find((machine) => machine.machine === title)?.steps ?? [];
   const security = packages.filter((change) => change.security).length;
   return [
     `${pluralize(packages.length, 'package')}${security === 0 ? '' : ` (${security} security)`}`,
     ...(steps.some((step) => hasStepRole(step, 'update-command')) ? ['update command'] : []),
-    ...(nodesDone.some((turn) => turn.node === node && turn.rebooted) ? ['restarted'] : []),
+    ...(nodesDone.some((turn) => turn.machine === title && turn.rebooted) ? ['restarted'] : []),
   ].join(', ');
 }
 

@@ -168,7 +168,7 @@ function findTypicalDurationMs(
   }
   const kind = span.kind as StepKind;
   const stats = buildStepDurationStats(earlierRuns);
-  if (stats.isMeasured(kind)) return stats.estimate(span.node, kind, getEvacuatedMemoryBytes(state, span.node))?.p50;
+  if (stats.isMeasured(kind)) return stats.estimate(span.machine, kind, getEvacuatedMemoryBytes(state, span.machine))?.p50;
   const others = steps.filter(
     (other) => other.id !== span.id && other.endedAtMs !== undefined && state.steps.get(other.id)?.step.kind === (step?.kind ?? kind),
   );

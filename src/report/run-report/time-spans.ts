@@ -9,7 +9,7 @@ import { createJournalReducer } from '../../engine/journal/run-state-reducer.ts'
 /** Describes one execution of a step. A step that is executed again gets a second span. */
 export interface StepTimeSpan {
   readonly id: StepId;
-  readonly node: string;
+  readonly machine: string;
   /** The last segment of the step id, such as `reboot` or `drain`. */
   readonly kind: string;
   readonly why: string;
@@ -88,7 +88,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         const kind = /^restart-(osds$|mon\.|mgr\.|mds\.)/.test(name) ? 'restart-ceph' : name;
         abandonSpans(at, ({ id }) => id === event.step);
         open.add(event.step);
-        steps.push({ id: event.step, node, kind, why: event.why, startedAtMs: at, foundDone: false, retries: [] });
+        steps.push({ id: event.step, machine: node, kind, why: event.why, startedAtMs: at, foundDone: false, retries: [] });
         break;
       }
       case 'step.retried':
@@ -109,7 +109,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         break;
       }
       case 'node.done':
-        abandonSpans(at, ({ node, id }) => node === event.node && !id.startsWith('put-back/'));
+        abandonSpans(at, ({ machine, id }) => machine === event.machine && !id.startsWith('put-back/'));
         break;
       case 'run.paused': {
         // An attempt to resume can fail before it is written to the journal. The previous pause then has no end yet, so it is ended here.
@@ -123,7 +123,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         if (
           !endPause(at) &&
           before !== undefined &&
-          !steps.some((span) => isOpen(span) && span.kind === 'reboot' && span.node === executingNode)
+          !steps.some((span) => isOpen(span) && span.kind === 'reboot' && span.machine === executingNode)
         )
           orphaned.push({ startedAtMs: before.at, endedAtMs: at });
         executingNode = event.node;

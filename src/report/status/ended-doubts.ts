@@ -12,7 +12,7 @@ export function markEndedDoubts(state: RunState, problems: readonly MachineProbl
     ...state,
     warnings: state.warnings.filter((warning) => !ended.includes(warning)),
     nodesDone: state.nodesDone.map((turn) =>
-      ended.some(({ subject }) => subject === turn.node) ? { ...turn, ...toNoteFields(listCauses(turn).map(endDoubt)) } : turn,
+      ended.some(({ subject }) => subject === turn.machine) ? { ...turn, ...toNoteFields(listCauses(turn).map(endDoubt)) } : turn,
     ),
   };
 }

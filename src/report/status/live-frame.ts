@@ -23,7 +23,7 @@ export interface LiveViewScreenSize {
 }
 
 interface Cells {
-  readonly node: string;
+  readonly machine: string;
   readonly step: string;
   readonly elapsed: string;
   readonly guests: string;
@@ -118,14 +118,14 @@ function formatMachineTable(
   const ends = estimateMachineEndTimes(state, rows, nowMs, earlierRuns);
   const wide = width >= minWideColumns;
   const title: Cells = {
-    node: chooseNodeOrMachineLabel(rows),
+    machine: chooseNodeOrMachineLabel(rows),
     step: 'step',
     elapsed: 'elapsed',
     guests: 'guests',
     end: wide ? 'expected end' : 'end',
   };
   const { shown, more } = selectVisibleRows(rows, maxRows);
-  const cells = shown.map((row) => buildCells(row, state, ends.get(row.node)?.p50, nowMs, wide));
+  const cells = shown.map((row) => buildCells(row, state, ends.get(row.machine)?.p50, nowMs, wide));
   const line = createRowFormatter([title, ...cells], width, wide ? 2 : 1);
   return [
     colourize('dim', line(title)),
@@ -140,7 +140,7 @@ function formatMachineTable(
 function buildCells(row: MachineStatusRow, state: RunState, endMs: number | undefined, nowMs: number, wide: boolean): Cells {
   const beganAtMs = row.beganAtMs ?? row.stepStartedAtMs;
   return {
-    node: row.node,
+    machine: row.machine,
     step: formatStepCell(row, state, nowMs, wide),
     elapsed:
       beganAtMs === undefined
@@ -171,13 +171,13 @@ function createRowFormatter(rows: readonly Cells[], width: number, gap: number):
   const widest = (key: keyof Cells) => Math.max(...rows.map((row) => getDisplayWidth(row[key])));
   const numbersWidth = widest('elapsed') + widest('guests') + widest('end') + 4 * gap;
   const textWidth = Math.max(2, width - numbersWidth);
-  const node = Math.min(widest('node'), Math.max(6, Math.floor(textWidth / 2)));
+  const node = Math.min(widest('machine'), Math.max(6, Math.floor(textWidth / 2)));
   const step = Math.max(1, Math.min(widest('step'), textWidth - node));
   const space = ' '.repeat(gap);
   return (cells) =>
     truncateToWidth(
       [
-        padToWidth(truncateToWidth(cells.node, node), node),
+        padToWidth(truncateToWidth(cells.machine, node), node),
         padToWidth(truncateToWidth(cells.step, step), step),
         cells.elapsed.padStart(widest('elapsed')),
         cells.guests.padStart(widest('guests')),

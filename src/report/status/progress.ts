@@ -50,9 +50,9 @@ export function computeRunProgress(
   const last = rows.at(-1);
   const doing = [...state.steps.values()].flatMap(({ status, step }) => {
     const aptProgress = status === 'in-flight' ? state.doing?.[step.id] : undefined;
-    return aptProgress === undefined ? [] : [{ machine: step.node, ...aptProgress }];
+    return aptProgress === undefined ? [] : [{ machine: step.machine, ...aptProgress }];
   });
-  const end = last === undefined ? undefined : estimateMachineEndTimes(state, rows, nowMs, earlierRuns).get(last.node);
+  const end = last === undefined ? undefined : estimateMachineEndTimes(state, rows, nowMs, earlierRuns).get(last.machine);
   // Rows get their stage from the plan, which is made after the refresh.
   const isMixed =
     state.plan === undefined
@@ -80,14 +80,14 @@ export function computeRunProgress(
  * Returns how much guest memory has been moved off a node so far and the total to move, or `undefined` if any guest's memory is unknown.
  */
 function getEvacuationBytes(state: RunState, row: MachineStatusRow): { readonly gone: number; readonly all: number } | undefined {
-  const nodePlan = state.plan?.nodePlans.find((other) => other.node === row.node);
+  const nodePlan = state.plan?.nodePlans.find((other) => other.node === row.machine);
   if (nodePlan === undefined || !nodePlan.drained) return { gone: 0, all: 0 };
-  const all = getEvacuatedMemoryBytes(state, row.node);
+  const all = getEvacuatedMemoryBytes(state, row.machine);
   if (all === undefined) return undefined;
-  const drain = state.steps.get(`pve/${row.node}/drain`);
+  const drain = state.steps.get(`pve/${row.machine}/drain`);
   if (drain === undefined || drain.status === 'waiting') return { gone: 0, all };
   if (drain.status === 'done') return { gone: all, all };
-  const gone = new Set(listEvacuationMoves(state, row.node).flatMap((move) => (move.end === 'arrived' ? [move.vmid] : [])));
+  const gone = new Set(listEvacuationMoves(state, row.machine).flatMap((move) => (move.end === 'arrived' ? [move.vmid] : [])));
   const bytes = nodePlan.guests.filter((guest) => gone.has(guest.vmid)).reduce((sum, guest) => sum + (guest.memoryBytes ?? 0), 0);
   return { gone: bytes, all };
 }
@@ -132,7 +132,7 @@ export function formatCurrentRunActivity(state: RunState, nowMs: number): RichTe
   const doing = inFlight.flatMap((step) => describeAptProgress(step, state, nowMs));
   if (doing.length > 0) return toSingleLineText(joinText(doing, '; '));
   const since = Math.min(...inFlight.map((step) => nowMs - getDurationExcludingPausesMs(step.startedAtMs, nowMs, state.pauses)));
-  const where = [...new Set(inFlight.map(({ step }) => step.node))].join(', ');
+  const where = [...new Set(inFlight.map(({ step }) => step.machine))].join(', ');
   return toSingleLine(
     `${where}: waiting for ${describeActiveMoves(first, state, nowMs) ?? `${describeAwaitedEvent(first)} (${formatElapsedAsStopwatch(nowMs - since)})`}`,
   );
@@ -149,11 +149,11 @@ function describeAptProgress({ step, startedAtMs }: InFlight, { run, doing, paus
   const idleMs = getDurationExcludingPausesMs(sinceMs, nowMs, pauses);
   if (action !== 'downloading' && idleMs >= stalledAfterMs)
     return [
-      rich`${step.node}: ${action} ${name}, no progress for ${formatDuration(idleMs)}; a package script may be stuck; check on that machine: ${cmd`journalctl -u ${upgradeUnitName(run)}`}`,
+      rich`${step.machine}: ${action} ${name}, no progress for ${formatDuration(idleMs)}; a package script may be stuck; check on that machine: ${cmd`journalctl -u ${upgradeUnitName(run)}`}`,
     ];
   const part = count === undefined ? '' : `${count} of ${getValue ?? count}, `;
   return [
-    `${step.node}: upgrading, ${part}${action} ${name} (${formatElapsedAsStopwatch(getDurationExcludingPausesMs(startedAtMs, nowMs, pauses))})`,
+    `${step.machine}: upgrading, ${part}${action} ${name} (${formatElapsedAsStopwatch(getDurationExcludingPausesMs(startedAtMs, nowMs, pauses))})`,
   ];
 }
 

@@ -6,7 +6,7 @@ import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { describePauseWaitCondition, type PauseCode } from '../../model/run/pause.ts';
 import { listRemainingCauses, listRemainingMachineWork, ranOnlyUpdateCommand } from '../../model/run/event.ts';
-import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
+import { isSkippedAsUpToDate, type Plan, type NodePlan } from '../../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, getStepKindWithoutStage, hasStepRole, type StepName } from '../../model/plan/step.ts';
 import {
@@ -73,7 +73,7 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
   if (done !== undefined) return { ...getFinalMachineResult(done, state), label: machineOutcomeLabels[outcome] };
   const word = machineOutcomeLabels[outcome];
   if (outcome === 'drained' || outcome === 'waiting' || outcome === 'not-started') return { label: word, what: '', remaining: [] };
-  const remaining = state.unfinished?.find(({ node }) => node === row.node)?.left ?? [];
+  const remaining = state.unfinished?.find(({ machine }) => machine === row.machine)?.left ?? [];
   const what = [`${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`, ...listPartialChanges(row, state)].join(', ');
   return { label: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining };
 }
@@ -86,12 +86,12 @@ export function getShownMachineResult(row: MachineStatusRow, state: RunState): M
 export const repairedGuestLabel = 'rolled back';
 
 /** Returns true if the run has rolled back a guest whose update failed, and the guest works again. */
-export function isRepairedGuest({ node, outcome }: Pick<MachineStatusRow, 'node' | 'outcome'>, state: RunState): boolean {
-  return outcome === 'failed' && state.guestRollback === undefined && judgeTurn(node, state) === 'rolled-back';
+export function isRepairedGuest({ machine, outcome }: Pick<MachineStatusRow, 'machine' | 'outcome'>, state: RunState): boolean {
+  return outcome === 'failed' && state.guestRollback === undefined && judgeTurn(machine, state) === 'rolled-back';
 }
 
 export function listRepairedGuests(state: RunState): readonly string[] {
-  return buildMachineStatusRows(state).flatMap((row) => (isRepairedGuest(row, state) ? row.node : []));
+  return buildMachineStatusRows(state).flatMap((row) => (isRepairedGuest(row, state) ? row.machine : []));
 }
 
 /** Returns the result of a machine that the run has finished working on. */
@@ -107,7 +107,7 @@ export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, s
 /** Gives only the first cause of a turn's remaining work, and no advice. The machine's problem, or the run's result, has the rest. */
 export function formatBriefTurnResult(done: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): string {
   const { label, what } = getFinalMachineResult(done, state);
-  if (isRepairedGuest({ node: done.node, outcome: getTurnOutcome(done, state) }, state)) return repairedGuestLabel;
+  if (isRepairedGuest({ machine: done.machine, outcome: getTurnOutcome(done, state) }, state)) return repairedGuestLabel;
   const [cause] = listRemainingCauses(done);
   const result = what === '' ? label : `${label}, ${what}`;
   return cause === undefined ? result : `${result}. ${toSentence(formatCauseWithoutAdvice(cause))}`;
@@ -125,12 +125,12 @@ export function formatRemainingMachineWork(remaining: readonly RichText[]): Rich
 
 /** Returns `12 packages, rebooted` for a node, the expiry date for a certificate, and the planned changes for any other machine. */
 function describeAppliedChanges(
-  { node, stage, packages, rebooted, restartedCephDaemons = 0, failedReplicationJobs: jobs }: Omit<MachinePatchOutcome, 'atMs'>,
+  { machine: title, stage, packages, rebooted, restartedCephDaemons = 0, failedReplicationJobs: jobs }: Omit<MachinePatchOutcome, 'atMs'>,
   { steps, plan }: RunState,
 ): string {
-  const issued = steps.get(`${stage ?? ''}/${node}/${'issue' satisfies StepName}`);
+  const issued = steps.get(`${stage ?? ''}/${title}/${'issue' satisfies StepName}`);
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
-  const machine = plan?.machines?.find((nodePlan) => nodePlan.node === node);
+  const machine = plan?.machines?.find((nodePlan) => nodePlan.machine === title);
   const lateRestart = machine?.lateRestart === undefined ? undefined : steps.get(machine.lateRestart.id)?.step;
   if (machine?.steps.some((step) => hasStepRole(step, 'rollback')) === true) return 'rolled back';
   if (machine !== undefined) {
@@ -147,21 +147,21 @@ function describeAppliedChanges(
 }
 
 /** Returns `12 packages installed, restarted`, or an empty string if the machine is as it was. The notes of a rollback say the rest. */
-function describeChangesOfFailedTurn({ node, stage }: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): string {
-  if (stage === undefined || wasRolledBack(node, state)) return '';
-  const { extent, set } = getInstalledPackages(node, state);
+function describeChangesOfFailedTurn({ machine, stage }: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): string {
+  if (stage === undefined || wasRolledBack(machine, state)) return '';
+  const { extent, set } = getInstalledPackages(machine, state);
   return [
     ...(extent === 'unknown' ? ['packages may be partly installed'] : []),
     ...(set.changes.length === 0 ? [] : [`${pluralize(set.changes.length, 'package')} installed`]),
-    ...{ done: ['restarted'], 'in-flight': ['restart not completed'], waiting: [] }[getRestartStatus(node, state)],
+    ...{ done: ['restarted'], 'in-flight': ['restart not completed'], waiting: [] }[getRestartStatus(machine, state)],
   ].join(', ');
 }
 
 /** Describes the state of the upgrade and the reboot on a machine that the run has not finished. */
-function listPartialChanges({ node, stage = 'pve', steps }: MachineStatusRow, state: RunState): readonly string[] {
+function listPartialChanges({ machine, stage = 'pve', steps }: MachineStatusRow, state: RunState): readonly string[] {
   const { phase, lastAtMs } = state;
-  const upgrade = steps.some((step) => hasStepRole(step, 'package-upgrade')) ? getInstalledPackages(node, state) : undefined;
-  const rebootState = state.steps.get(`${stage}/${node}/reboot`);
+  const upgrade = steps.some((step) => hasStepRole(step, 'package-upgrade')) ? getInstalledPackages(machine, state) : undefined;
+  const rebootState = state.steps.get(`${stage}/${machine}/reboot`);
   const reboot = rebootState && getEffectiveStepStatus(rebootState);
   return [
     ...(upgrade === undefined
@@ -183,7 +183,7 @@ function listPartialChanges({ node, stage = 'pve', steps }: MachineStatusRow, st
             waiting: 'not rebooted',
           }[reboot],
         ]),
-    ...(getRestartStatus(node, state) === 'done' ? ['restarted'] : []),
+    ...(getRestartStatus(machine, state) === 'done' ? ['restarted'] : []),
   ];
 }
 
@@ -196,11 +196,12 @@ const stageWording: Readonly<Record<string, readonly [noun: string, done: string
   exporters: ['exporter', 'installed'],
 };
 
-function getStageWording({ stage }: Pick<StagedMachine, 'stage'>): readonly [noun: string, done: string] {
+function getStageWording(machine: StagedMachine): readonly [noun: string, done: string] {
+  const stage = 'stage' in machine ? machine.stage : undefined;
   return stage === undefined ? ['node', 'patched'] : (stageWording[stage] ?? ['machine', 'patched']);
 }
 
-type StagedMachine = { readonly node: string; readonly stage?: string };
+type StagedMachine = { readonly stage?: string } | NodePlan;
 
 /** Returns one phrase for each kind of machine, such as `3 nodes` and `2 guests`. */
 export function formatMachineCountsByKind(machines: readonly StagedMachine[]): readonly string[] {
@@ -225,12 +226,12 @@ export function formatCompletedMachineCounts(rows: readonly (StagedMachine & Pic
 
 /** Returns `node` if all machines are Proxmox VE nodes, and `machine` otherwise. */
 export function chooseNodeOrMachineLabel(all: readonly StagedMachine[]): 'machine' | 'node' {
-  return all.some(({ stage }) => stage !== undefined) ? 'machine' : 'node';
+  return all.some((machine) => 'stage' in machine && machine.stage !== undefined) ? 'machine' : 'node';
 }
 
 /** Counts the installed packages and the reboots so far, including those on machines that failed later. */
 export function countInstalledPackagesAndReboots(state: RunState): { readonly packages: number; readonly reboots: number } {
-  const machines = new Set([...state.steps.values(), ...state.droppedSteps].map(({ step }) => step.node));
+  const machines = new Set([...state.steps.values(), ...state.droppedSteps].map(({ step }) => step.machine));
   const packages = [...machines].reduce((sum, machine) => sum + getInstalledPackages(machine, state).set.changes.length, 0);
   return { packages, reboots: listRebootedMachines(state).length };
 }
@@ -284,7 +285,7 @@ export function describeProblems(state: RunState, rolledBack: readonly string[] 
 }
 
 function listFailedMachines(state: RunState): readonly string[] {
-  return buildMachineStatusRows(state).flatMap(({ node, outcome }) => (outcome === 'failed' ? [node] : []));
+  return buildMachineStatusRows(state).flatMap(({ machine, outcome }) => (outcome === 'failed' ? [machine] : []));
 }
 
 /** Returns a phrase such as `ct 111 (shop) failed`, unless no machine has failed. */

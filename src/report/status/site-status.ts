@@ -107,8 +107,8 @@ function listInventoryNotes({ inventory, problems, timer }: SiteStatus, { unchec
 function formatLastRun({ run, runSummary, problems }: SiteStatus, nowMs: number, width: number): readonly string[] {
   if (run === undefined) return wrapText(noRunHint, width);
   const noted = new Set([
-    ...run.nodesDone.flatMap((turn) => (listRemainingMachineWork(turn).length === 0 ? [] : turn.node)),
-    ...(run.unfinished ?? []).map(({ node }) => node),
+    ...run.nodesDone.flatMap((turn) => (listRemainingMachineWork(turn).length === 0 ? [] : turn.machine)),
+    ...(run.unfinished ?? []).map(({ machine }) => machine),
     ...run.warnings.map(({ subject }) => subject),
   ]);
   const names = [...noted].filter((subject) => problems.every(({ machine }) => machine !== subject)).map(getShortName);

@@ -36,7 +36,7 @@ export async function resolveCertificateHost(reference: MachineReference, lookup
         `there is no node or machine named ${reference}`,
         'add the host to the machines section of the configuration, or correct the name',
       );
-    return { name: `${reference}`, own: false, ...getMachineSshTarget(config, { node: `${reference}` }) };
+    return { name: `${reference}`, own: false, ...getMachineSshTarget(config, { machine: `${reference}` }) };
   }
   const guest = (await runQuery(getLocalNodeShell(lookup), guestLocationsQuery)).find((location) => location.vmid === vmid);
   if (guest === undefined) throw new CertificateTargetError(`no guest in this cluster has VMID ${vmid}`, 'correct the VMID');
@@ -46,6 +46,6 @@ export async function resolveCertificateHost(reference: MachineReference, lookup
     name,
     own: false,
     through: { node: getNodeHost(node), kind, vmid },
-    ...getMachineSshTarget(config, { node: name, guest: { kind, vmid } }),
+    ...getMachineSshTarget(config, { machine: name, guest: { kind, vmid } }),
   };
 }

@@ -125,7 +125,7 @@ function planCertificate(
   if (renewalReason !== undefined)
     return {
       stage: name,
-      node,
+      machine: node,
       steps: [
         step('issue', renewalReason),
         step('deploy', 'installing the new certificate'),
@@ -155,7 +155,7 @@ function planCertificate(
   if (mismatches.length === 0) return certificateNotDueReason;
   return {
     stage: name,
-    node,
+    machine: node,
     steps: [step('prove', `the server has not loaded the certificate: ${mismatches.join('; ')}`)],
     plannedWork: ['a server reload to activate the certificate'],
   };
@@ -219,7 +219,8 @@ export const certificatesStage: MachinePatchStage = {
     const deleteKeys = buildStep(certificate, 'tidy', 'deleting old keys');
     const deployed = getCertificateDeploymentRecord(step, context);
     const next = reason.advice;
-    if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.node, 'issue')) === undefined) return undefined;
+    if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.machine, 'issue')) === undefined)
+      return undefined;
     if (deployed === undefined || deployed.before === '')
       return {
         steps: [deleteKeys],

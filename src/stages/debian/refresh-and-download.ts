@@ -19,26 +19,26 @@ type JobSuccessCallback<S> = (step: S, context: RunContext) => unknown;
 type FailedJob = Extract<SystemdJobState, { kind: 'failed' }>;
 
 /** @param tolerate - Returns the step's result if the machine can be patched in spite of the failure. */
-export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(
+export const createAptRefreshHandler = <S extends Pick<Step, 'machine'>>(
   onEnd?: JobSuccessCallback<S>,
   tolerate?: (step: S, job: FailedJob, context: RunContext) => Promise<StepProbeResult | undefined>,
 ): StepHandler<S> => ({
-  run: ({ node }, _remembered, context) =>
-    startSystemdJob(getHostShell(context, node), packageListRefreshUnitName(context.state().run), aptUpdateArgv()),
+  run: ({ machine }, _remembered, context) =>
+    startSystemdJob(getHostShell(context, machine), packageListRefreshUnitName(context.state().run), aptUpdateArgv()),
   probe: (step, _remembered, context) =>
     checkRepeatableJob(
-      step.node,
+      step.machine,
       packageListRefreshUnitName(context.state().run),
       context,
       'refresh.failed',
-      `apt-get update failed on ${step.node}`,
+      `apt-get update failed on ${step.machine}`,
       () => onEnd?.(step, context),
       (job) => tolerate?.(step, job, context),
     ),
-  onTimeout: ({ node }, evidence, advice = rich`on ${node}: ${cmd`apt-get update`}, then`) => ({
+  onTimeout: ({ machine }, evidence, advice = rich`on ${machine}: ${cmd`apt-get update`}, then`) => ({
     code: 'refresh.failed',
     reason: {
-      headline: `the package lists of ${node} could not be refreshed`,
+      headline: `the package lists of ${machine} could not be refreshed`,
       evidence,
       advice: (retry) => rich`${advice}: ${retry}`,
     },
@@ -46,7 +46,7 @@ export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(
 });
 
 export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<DownloadPackagesStep>): StepHandler<DownloadPackagesStep> => ({
-  run: ({ node, chosen, pins, isDowngrade }, _remembered, context) =>
+  run: ({ machine: node, chosen, pins, isDowngrade }, _remembered, context) =>
     startSystemdJob(
       getHostShell(context, node),
       downloadUnitName(context.state().run),
@@ -54,14 +54,14 @@ export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<DownloadP
     ),
   probe: (step, _remembered, context) =>
     checkRepeatableJob(
-      step.node,
+      step.machine,
       downloadUnitName(context.state().run),
       context,
       'fetch.failed',
-      `the packages for ${step.node} could not be downloaded`,
-      () => readDownloadedChangelogs(step.node, context).then(() => onEnd(step, context)),
+      `the packages for ${step.machine} could not be downloaded`,
+      () => readDownloadedChangelogs(step.machine, context).then(() => onEnd(step, context)),
     ),
-  onTimeout: ({ node }, evidence, advice = `check the connection from ${node} to its repositories, then`) => ({
+  onTimeout: ({ machine: node }, evidence, advice = `check the connection from ${node} to its repositories, then`) => ({
     code: 'fetch.failed',
     reason: {
       headline: `timed out while downloading the packages for ${node}`,

@@ -78,26 +78,26 @@ export async function readRejectedInstalls(
  * stopping it would not take the version back, and would leave the machine unverified.
  */
 export async function reportRejectedInstalls(
-  { id, node, set }: Pick<UpgradeStep, 'id' | 'node' | 'set'>,
+  { id, machine, set }: Pick<UpgradeStep, 'id' | 'machine' | 'set'>,
   check: Omit<RejectionCheck, 'shell'>,
   baseline: RejectionBaseline,
   context: RunContext,
 ): Promise<void> {
   const state = context.state();
-  if (set.isDowngrade === true || listRejectedInstallNotes(node, state).length > 0) return;
-  const planned = withAddedPackages(set, node, state).changes;
+  if (set.isDowngrade === true || listRejectedInstallNotes(machine, state).length > 0) return;
+  const planned = withAddedPackages(set, machine, state).changes;
   // The baseline of a repeated upgrade already contains what the interrupted attempts have installed.
   const baselines: readonly RejectionBaseline[] = [...(state.steps.get(id)?.interruptedAttempts ?? []), baseline];
-  const found = await readRejectedInstalls({ ...check, shell: getHostShell(context, node) }, baselines, planned);
+  const found = await readRejectedInstalls({ ...check, shell: getHostShell(context, machine) }, baselines, planned);
   const [first] = found;
   if (first === undefined) return;
-  const isNode = state.plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true;
-  const request = getKernelSeriesPackage(first.name) === undefined ? { node, package: first.name } : { node };
+  const isNode = state.plan?.nodePlans.some((nodePlan) => nodePlan.node === machine) === true;
+  const request = getKernelSeriesPackage(first.name) === undefined ? { node: machine, package: first.name } : { node: machine };
   const nodeAdvice =
     findProtectedProduct(first.name) === undefined ? rich`to take it back: ${formatRollbackCommand(request)}` : 'wait for a fixed version';
   await context.record({
     type: 'warned',
-    subject: node,
+    subject: machine,
     headline: `got ${describeRejectedInstalls(found)} during its upgrade`,
     isPredicate: true,
     advice: isNode ? nodeAdvice : manualDowngradeAdvice,
@@ -114,7 +114,7 @@ export async function reportRejectedPartialInstalls(id: string, context: RunCont
   const state = context.state().steps.get(id);
   const baseline = state?.status === 'in-flight' ? state.remembered : state?.interruptedAttempts?.at(-1);
   if (state?.step.kind !== 'upgrade' || baseline === undefined) return;
-  const pins = unwrapQueryResultOrThrow(await readWithheldVersions(emptyPackageSet, getHostShell(context, state.step.node)));
+  const pins = unwrapQueryResultOrThrow(await readWithheldVersions(emptyPackageSet, getHostShell(context, state.step.machine)));
   await reportRejectedInstalls(state.step, { pins }, baseline, context);
 }
 

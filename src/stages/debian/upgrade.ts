@@ -66,6 +66,7 @@ import { formatRunFileLocation } from '../../model/run/run-files.ts';
 import { recordUpdatesLeftByApproval } from '../../engine/approval/approved-versions.ts';
 import { listRemovalsWithoutSuccessor } from '../../model/packages/library-renames.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { listPlannedTurns, getTurnMachine } from '../../model/plan/plan.ts';
 
 type UpgradeHandler = StepHandler<UpgradeTarget, BeforeUpgrade>;
 
@@ -81,21 +82,24 @@ export const createAptUpgradeHandler = (
   onAptEnd?: (context: RunContext) => void,
 ): UpgradeHandler & Required<Pick<UpgradeHandler, 'remember'>> => ({
   remember: async (step, context) => {
-    const { node, wholeBefore } = step;
+    const { machine, wholeBefore } = step;
     const queries = { kept: optionalQuery(unmergedConffilesQuery), hold: holdFilesQuery(context.runtime.config.hold_paths) };
-    const [{ kept, hold }, now] = await Promise.all([runQueries(getHostShell(context, node), queries), readPreUpgradeState(step, context)]);
-    assertMachineNotOnHold(node, hold, context);
+    const [{ kept, hold }, now] = await Promise.all([
+      runQueries(getHostShell(context, machine), queries),
+      readPreUpgradeState(step, context),
+    ]);
+    assertMachineNotOnHold(machine, hold, context);
     const { audit, pending } = preUpgradeStateCache.put(step.id, now, context);
     return {
-      ...(await readRejectionBaseline({ shell: getHostShell(context, node), pins: valueOrDefault(pending, step.set).pins })),
-      ...(getObservedBootId === undefined ? {} : { bootId: await getObservedBootId(node, context) }),
+      ...(await readRejectionBaseline({ shell: getHostShell(context, machine), pins: valueOrDefault(pending, step.set).pins })),
+      ...(getObservedBootId === undefined ? {} : { bootId: await getObservedBootId(machine, context) }),
       whole: wholeBefore === true || (audit.known && audit.value === ''),
       keptConffiles: kept.known ? kept.value : [],
     };
   },
   run: async (step, remembered, context) => {
-    const { node, set } = step;
-    const shell = getHostShell(context, node);
+    const { machine, set } = step;
+    const shell = getHostShell(context, machine);
     const { run } = context.state();
     const { clock } = context.runtime.ports;
     const beganMs = clock.elapsed();
@@ -109,18 +113,18 @@ export const createAptUpgradeHandler = (
     if (wasDpkgBusyDuringAudit(unfinished)) return;
     if (unfinished !== '' && !mayRepairDpkg(step, remembered, unfinished, context.runtime.config.repair_dpkg))
       throw new PauseError('upgrade.failed', {
-        headline: `dpkg on ${node} has partially installed packages, so the upgrade cannot continue`,
+        headline: `dpkg on ${machine} has partially installed packages, so the upgrade cannot continue`,
         evidence: formatDpkgAudit(unfinished),
-        advice: (retry) => rich`on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: ${retry}`,
+        advice: (retry) => rich`on ${machine}: ${formatDpkgRepairCommands(unfinished)}; then: ${retry}`,
       });
-    if (unfinished !== '' && repair === 'none') return startDpkgRepair(node, context);
+    if (unfinished !== '' && repair === 'none') return startDpkgRepair(machine, context);
     // The node may have rebooted since it was drained.
-    assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade had not started' : 'its upgrade was interrupted');
+    assertNotRebooted(machine, remembered.bootId, boot, unfinished === '' ? 'its upgrade had not started' : 'its upgrade was interrupted');
     const now = unwrapQueryResultOrThrow(pending);
     if (!isPackageSubset(now, set)) await admitChangedPackages(step, now, context);
-    await recordUpdatesLeftByApproval(node, now, context);
+    await recordUpdatesLeftByApproval(machine, now, context);
     // This is the last moment at which apt knows what the updates fix. A restart that is certain activates every fix.
-    if (!isRestartCertain(node, context)) await learnSecurityFixes(shell, now, context.runtime.ports);
+    if (!isRestartCertain(machine, context)) await learnSecurityFixes(shell, now, context.runtime.ports);
     const again = listPackagesToReinstall(unfinished, { ...set, changes: replaceWithheldChanges(set.changes, now) });
     // Packages that are already installed are not reinstalled.
     const remaining = now.chosen?.filter((word) => getPackageSetFingerprint(now).split(' ').includes(word));
@@ -132,10 +136,10 @@ export const createAptUpgradeHandler = (
     const isDelayed = clock.elapsed() > beganMs + maxStepCacheAgeMs;
     if (isDelayed && unfinished === '' && repair === 'none') await confirmStepNotHalted(step.id, context);
     await startSystemdJob(shell, upgradeUnitName(run), withAptStatusOutput(argv, now.pins));
-    if (repair === 'over') await removeDpkgRepairUnit(node, context);
+    if (repair === 'over') await removeDpkgRepairUnit(machine, context);
   },
   probe: async (step, remembered, context) => {
-    const shell = getHostShell(context, step.node);
+    const shell = getHostShell(context, step.machine);
     const unit = upgradeUnitName(context.state().run);
     const isOver = hasSystemdJobJustEnded(shell, unit, context);
     const afterwards = () => {
@@ -152,48 +156,48 @@ export const createAptUpgradeHandler = (
     );
     switch (state.kind) {
       case 'working':
-        return buildJobStillRunningResult(unit, step.node, await describeSlowPackageScript(step, context));
+        return buildJobStillRunningResult(unit, step.machine, await describeSlowPackageScript(step, context));
       case 'absent': {
         // The job's unit does not exist, because it never started or the node has rebooted. The installed versions show whether the upgrade
         // happened.
-        const repair = await checkDpkgRepairJob(step.node, context);
+        const repair = await checkDpkgRepairJob(step.machine, context);
         if (typeof repair === 'object') return repair;
         const found = await verifyUpgrade(step, remembered, context, repair === 'over' ? 'repaired' : 'absent');
-        if (found.yes && repair === 'over') await removeDpkgRepairUnit(step.node, context);
+        if (found.yes && repair === 'over') await removeDpkgRepairUnit(step.machine, context);
         return found;
       }
       case 'succeeded': {
         if (!isOver) afterwards();
-        await saveAptJobLog(step.node, unit, context, 'upgrade');
+        await saveAptJobLog(step.machine, unit, context, 'upgrade');
         const found = await verifyUpgrade(step, remembered, context, 'succeeded');
         await removeSystemdJob(shell, unit, 'succeeded');
         return found;
       }
       case 'failed': {
-        await saveAptJobLog(step.node, unit, context, 'upgrade');
-        if (await tolerateAptHookFailure(step.node, state.log, (installed) => isApplied(step.set, installed), context)) {
+        await saveAptJobLog(step.machine, unit, context, 'upgrade');
+        if (await tolerateAptHookFailure(step.machine, state.log, (installed) => isApplied(step.set, installed), context)) {
           if (!isOver) afterwards();
           const found = await verifyUpgrade(step, remembered, context, 'succeeded');
           await removeSystemdJob(shell, unit, 'failed');
           return found;
         }
         await removeSystemdJob(shell, unit, 'failed');
-        if (state.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.node, state.failure.by);
+        if (state.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.machine, state.failure.by);
         if (state.killed && remembered.whole && context.runtime.config.repair_dpkg !== 'never')
           return {
             yes: false,
-            evidence: `the upgrade of ${step.node} was killed: ${state.cause}`,
-            advice: formatInterruptionAdvice(step.node),
+            evidence: `the upgrade of ${step.machine} was killed: ${state.cause}`,
+            advice: formatInterruptionAdvice(step.machine),
             again: true,
           };
         // dpkg fails again in the same way as long as the cause is there.
         const fix =
           findFailedAptHook(state.log) === undefined
-            ? `find and fix the cause, then on ${step.node}:`
-            : `on ${step.node}: ${aptHookFailureAdvice};`;
-        const log = formatRunFileLocation(context.state(), buildMachineLogFileName('upgrade', step.node));
+            ? `find and fix the cause, then on ${step.machine}:`
+            : `on ${step.machine}: ${aptHookFailureAdvice};`;
+        const log = formatRunFileLocation(context.state(), buildMachineLogFileName('upgrade', step.machine));
         throw new PauseError('upgrade.failed', {
-          headline: `${step.set.isDowngrade === true ? 'the downgrade' : 'apt-get dist-upgrade'} failed on ${step.node}`,
+          headline: `${step.set.isDowngrade === true ? 'the downgrade' : 'apt-get dist-upgrade'} failed on ${step.machine}`,
           evidence: state.cause,
           advice: (retry) => rich`${fix} ${formatDpkgRepairCommands('')}; the full log is ${log}; then: ${retry}`,
         });
@@ -202,10 +206,10 @@ export const createAptUpgradeHandler = (
         return state satisfies never;
     }
   },
-  onTimeout: ({ node }, evidence, advice = `make ${node} reachable again, using its console if necessary, then`, limit) => ({
+  onTimeout: ({ machine }, evidence, advice = `make ${machine} reachable again, using its console if necessary, then`, limit) => ({
     code: 'upgrade.deadline',
     reason: {
-      headline: `the upgrade of ${node} did not finish${formatInTime(limit)}`,
+      headline: `the upgrade of ${machine} did not finish${formatInTime(limit)}`,
       evidence,
       advice: (retry) => rich`${advice}: ${retry}`,
     },
@@ -213,10 +217,10 @@ export const createAptUpgradeHandler = (
 });
 
 function isRestartCertain(machine: string, context: RunContext): boolean {
-  const { nodePlans = [], machines = [] } = context.state().plan ?? {};
+  const { plan } = context.state();
   // With `restart_for_fixes: all`, a node's plan also has a reboot that its security fixes may turn out not to need.
-  const turns = context.runtime.config.restart_for_fixes === 'all' ? machines : [...nodePlans, ...machines];
-  return turns.some((turn) => turn.node === machine && findOwnRestart(turn)?.certainty === 'certain');
+  const turns = context.runtime.config.restart_for_fixes === 'all' ? (plan?.machines ?? []) : listPlannedTurns(plan);
+  return turns.some((turn) => getTurnMachine(turn) === machine && findOwnRestart(turn)?.certainty === 'certain');
 }
 
 /**
@@ -224,14 +228,18 @@ function isRestartCertain(machine: string, context: RunContext): boolean {
  *
  * @throws PauseError if the run may not install them.
  */
-export async function admitChangedPackages(step: Pick<UpgradeTarget, 'node' | 'set'>, now: PackageSet, context: RunContext): Promise<void> {
+export async function admitChangedPackages(
+  step: Pick<UpgradeTarget, 'machine' | 'set'>,
+  now: PackageSet,
+  context: RunContext,
+): Promise<void> {
   await assertChangedPackagesAdmitted(step, now, context);
   const changes = now.changes.filter(({ name, to }) => !step.set.changes.some((planned) => planned.name === name && planned.to === to));
-  await context.record({ type: 'packages.added', node: step.node, changes });
+  await context.record({ type: 'packages.added', machine: step.machine, changes });
 }
 
 async function assertChangedPackagesAdmitted(
-  { node, set }: Pick<UpgradeTarget, 'node' | 'set'>,
+  { machine: title, set }: Pick<UpgradeTarget, 'machine' | 'set'>,
   now: PackageSet,
   context: RunContext,
 ): Promise<void> {
@@ -240,23 +248,23 @@ async function assertChangedPackagesAdmitted(
   if (!needsChecks && mayInstallOtherPackages(context.state(), context.runtime.config))
     return context.record({
       type: 'warned',
-      subject: node,
+      subject: title,
       headline: `the available updates differ from the plan; added: ${added}`,
       advice: '',
       isPlanChange: true,
     });
   const { plan } = context.state();
-  const machine = plan?.machines?.find((machinePlan) => machinePlan.node === node);
+  const machine = plan?.machines?.find((machinePlan) => machinePlan.machine === title);
   // A step keeps its original packages when the operator accepts further ones for its machine.
   if (!needsChecks && machine?.set !== undefined && isPackageSubset(now, machine.set)) return;
   // At this point only a node can pause the run. Any other machine fails, and the run continues without it.
-  if (!needsChecks && plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true)
+  if (!needsChecks && plan?.nodePlans.some((nodePlan) => nodePlan.node === title) === true)
     return admitRevisedPlan(
-      reviseNodePlan(getAdmittedPlan(context), node, (nodePlan) => ({ ...nodePlan, set: revisePackageSet(set, now) })),
+      reviseNodePlan(getAdmittedPlan(context), title, (nodePlan) => ({ ...nodePlan, set: revisePackageSet(set, now) })),
       context,
     );
   throw new PauseError('plan.moved', {
-    headline: `the pending updates on ${node} have changed since the plan was made`,
+    headline: `the pending updates on ${title} have changed since the plan was made`,
     evidence: `added: ${added}`,
     advice: rich`${machine === undefined ? rich`run ${cmd`proxroll cancel`}, then ` : ''}start a new run, which will include the current updates`,
   });
@@ -277,11 +285,11 @@ interface PreUpgradeState {
 
 const preUpgradeStateCache = new SingleUseStepCache<PreUpgradeState>();
 
-async function readPreUpgradeState({ node, set }: UpgradeTarget, context: RunContext): Promise<PreUpgradeState> {
-  const shell = getHostShell(context, node);
+async function readPreUpgradeState({ machine, set }: UpgradeTarget, context: RunContext): Promise<PreUpgradeState> {
+  const shell = getHostShell(context, machine);
   const [job, repair, facts, pending] = await Promise.all([
     readSystemdJobState(shell, upgradeUnitName(context.state().run)),
-    checkDpkgRepairJob(node, context),
+    checkDpkgRepairJob(machine, context),
     runQueries(shell, { bootId: bootIdQuery, audit: dpkgAuditQuery }),
     readPendingPackages(set, shell),
   ]);
@@ -294,9 +302,9 @@ async function readPreUpgradeState({ node, set }: UpgradeTarget, context: RunCon
 const slowScriptThresholdMs = 10 * 60_000;
 
 /** Names the package script that a slow upgrade is waiting for. The script is only reported and never killed. */
-async function describeSlowPackageScript({ id, node }: UpgradeTarget, context: RunContext): Promise<string | undefined> {
+async function describeSlowPackageScript({ id, machine }: UpgradeTarget, context: RunContext): Promise<string | undefined> {
   if (getStepElapsedMs({ id }, context) < slowScriptThresholdMs) return undefined;
-  const { scripts } = await runQueries(getHostShell(context, node), { scripts: optionalQuery(runningPackageScriptsQuery) });
+  const { scripts } = await runQueries(getHostShell(context, machine), { scripts: optionalQuery(runningPackageScriptsQuery) });
   const [longest] = valueOrDefault(scripts, []);
-  return longest === undefined ? undefined : `${longest.name} has been running on ${node} for ${formatDuration(longest.forMs)}`;
+  return longest === undefined ? undefined : `${longest.name} has been running on ${machine} for ${formatDuration(longest.forMs)}`;
 }

@@ -47,7 +47,7 @@ export interface BeforeUpgrade extends RejectionBaseline {
   readonly keptConffiles: readonly string[];
 }
 
-export type UpgradeTarget = Pick<UpgradeStep, 'id' | 'node' | 'why' | 'set' | 'wholeBefore'>;
+export type UpgradeTarget = Pick<UpgradeStep, 'id' | 'machine' | 'why' | 'set' | 'wholeBefore'>;
 
 export function formatInterruptionAdvice(node: string): RichText {
   return rich`find the cause and repair dpkg on ${node}: ${formatDpkgRepairCommands('')}; then`;
@@ -60,8 +60,8 @@ export async function verifyUpgrade(
   context: RunContext,
   unit: 'absent' | 'repaired' | 'succeeded',
 ): Promise<StepProbeResult> {
-  const { node } = step;
-  const shell = getHostShell(context, node);
+  const { machine } = step;
+  const shell = getHostShell(context, machine);
   const [{ audit, installed, kept }, rejections] = await Promise.all([
     runQueries(shell, { audit: dpkgAuditQuery, installed: installedPackagesQuery, kept: optionalQuery(unmergedConffilesQuery) }),
     readRejections(shell.shell),
@@ -71,7 +71,7 @@ export async function verifyUpgrade(
   if (wasDpkgBusyDuringAudit(audit.value))
     return buildPackageLockWaitResult(
       'dpkg',
-      node,
+      machine,
       `another process that is working on ${listPackagesInDpkgAudit(audit.value).join(', ')}`,
     );
   const wanted = await readWantedPackages(step.set, installed.value, rejections, shell);
@@ -83,23 +83,23 @@ export async function verifyUpgrade(
     // A list that was damaged meanwhile must not hold up a machine that is already upgraded.
     const pins = rejections.known ? updateWithheldVersions(step.set, getRejectionScope(shell.host), rejections.value) : set.pins;
     await reportRejectedInstalls({ ...step, set }, { pins }, remembered, context);
-    await warnAboutKeptConffiles(node, remembered, kept, context);
+    await warnAboutKeptConffiles(machine, remembered, kept, context);
     return buildUpgradeSuccess(step.set, set);
   }
   const evidence = audit.value === '' ? formatMissingPackages(missing, installed.value) : formatDpkgAudit(audit.value);
   if (unit !== 'succeeded' && audit.value === '')
     assertNotRebooted(
-      node,
+      machine,
       remembered.bootId,
-      await runQuery(getHostShell(context, node), bootIdQuery),
+      await runQuery(getHostShell(context, machine), bootIdQuery),
       `${missing.length} of ${pluralize(set.changes.length, 'package')} not installed`,
     );
   if (unit !== 'succeeded' && audit.value !== '' && mayRepairDpkg(step, remembered, audit.value, context.runtime.config.repair_dpkg)) {
     const interrupted = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
     return {
       yes: false,
-      evidence: `dpkg on ${node} was interrupted while processing ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
-      advice: formatInterruptionAdvice(node),
+      evidence: `dpkg on ${machine} was interrupted while processing ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
+      advice: formatInterruptionAdvice(machine),
       again: true,
     };
   }
@@ -107,7 +107,7 @@ export async function verifyUpgrade(
   const hadNoEffect = audit.value === '' && missing.length === set.changes.length;
   if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length))
     return { yes: false, evidence, again: true, hadNoEffect };
-  const held = await listHeldPackages(missing, node, context);
+  const held = await listHeldPackages(missing, machine, context);
   // A finished job would keep the resumed step from running apt again.
   if (unit === 'succeeded' && missing.length > 0) await removeSystemdJob(shell, upgradeUnitName(context.state().run), 'succeeded');
   // The next attempt installs what is missing. An upgrade by hand would also install the rejected versions and the kernels that wait.
@@ -120,10 +120,10 @@ export async function verifyUpgrade(
   throw new PauseError('upgrade.incomplete', {
     headline:
       unit !== 'succeeded'
-        ? `the upgrade of ${node} was interrupted`
-        : `the upgrade of ${node} finished, but the installed packages do not match the plan`,
+        ? `the upgrade of ${machine} was interrupted`
+        : `the upgrade of ${machine} finished, but the installed packages do not match the plan`,
     evidence,
-    advice: (retry) => rich`on ${node}: ${repair}; then: ${retry}${alternative}`,
+    advice: (retry) => rich`on ${machine}: ${repair}; then: ${retry}${alternative}`,
   });
 }
 

@@ -173,7 +173,7 @@ function planExporter(
   const isNew = state.package.status !== 'whole';
   return {
     stage: name,
-    node: title,
+    machine: title,
     // Machines in the same wave may be handled in parallel. Each kind of exporter gets a separate wave, so that a machine never runs two
     // installations at once.
     wave,
@@ -241,7 +241,7 @@ export const prometheusExporterSetupStage: MachinePatchStage = {
   // The exporter is skipped if patching its machine failed earlier in this run.
   findSkipReason: ({ steps: [first] }, context) => {
     const on = first?.exporter?.on;
-    const hasFailed = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);
+    const hasFailed = context.state().nodesDone.some(({ machine, failed }) => machine === on && failed === true);
     return hasFailed
       ? {
           code: 'turn.skipped',

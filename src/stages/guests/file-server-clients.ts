@@ -63,9 +63,9 @@ function mayInterruptTransfers(step: MachineStep, { smb, nfs }: ShareProtocols):
 /** A turn does not begin to change its guest if it could not make its first change, or the restart that verifies it. */
 function needsIdleServer(step: MachineStep, protocols: ShareProtocols, context: RunContext): boolean {
   const state = context.state();
-  if (hasMachineChanged(step.node, state)) return mayInterruptTransfers(step, protocols);
-  const steps = listTurnSteps(step.node, state);
-  const restarts = isGuestRestartDeferredToNodeReboot(step.node, state) ? [] : steps.filter(isRestartStep);
+  if (hasMachineChanged(step.machine, state)) return mayInterruptTransfers(step, protocols);
+  const steps = listTurnSteps(step.machine, state);
+  const restarts = isGuestRestartDeferredToNodeReboot(step.machine, state) ? [] : steps.filter(isRestartStep);
   return [step, ...steps.filter(isUpgradeStep).slice(0, 1), ...restarts].some((one) => mayInterruptTransfers(one, protocols));
 }
 
@@ -75,28 +75,28 @@ function needsIdleServer(step: MachineStep, protocols: ShareProtocols, context: 
  * @throws StepPostponedError if the writers outlast the wait, and the step or its turn would interrupt them.
  */
 async function waitForWriters(step: MachineStep, context: RunContext): Promise<boolean> {
-  const { node } = step;
+  const { machine } = step;
   const protocols = getProtocols(step, context);
   const needsIdle = needsIdleServer(step, protocols, context);
   const waitedFor = (context.perRun.serversWaitedFor ??= new Set<string>());
-  if (isInterruptionAccepted(node, 'clients', context.state()) || (waitedFor.has(node) && !needsIdle)) return false;
+  if (isInterruptionAccepted(machine, 'clients', context.state()) || (waitedFor.has(machine) && !needsIdle)) return false;
   let hasWaited = false;
   const poll = async (): Promise<PollResult<boolean>> => {
     const error = await catchTransientError(() => refreshMachineConnectionTarget(step, context));
     const writers =
-      error === undefined ? await readShareWriters(getHostShell(context, node), protocols, context) : unknownValue(error.message);
+      error === undefined ? await readShareWriters(getHostShell(context, machine), protocols, context) : unknownValue(error.message);
     const why = describeWriters(writers);
     if (why === undefined) return { value: hasWaited };
     hasWaited = true;
     const onTimeout = (): boolean => {
-      waitedFor.add(node);
-      if (needsIdle) throw createPostponement(node, why);
+      waitedFor.add(machine);
+      if (needsIdle) throw createPostponement(machine, why);
       return true;
     };
     return { waitingFor: `a transfer to end: ${why}`, onTimeout };
   };
   const limitMs = Math.min(maxWaitMs, minutesToMs(context.runtime.config.deadlines.drain), getTimeLeftMs(context) / 4);
-  const timeoutMs = waitedFor.has(node) ? 0 : limitMs;
+  const timeoutMs = waitedFor.has(machine) ? 0 : limitMs;
   const createStopError = (): ProcessStoppedError => new ProcessStoppedError(step);
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 15_000, createStopError, poll }, context);
 }
@@ -116,7 +116,7 @@ export function withWriterCheckBeforeRollback(handler: MachineStepHandler): Mach
     dependencies: async (step, memo, context) => {
       const dependencies = (await handler.dependencies?.(step, memo, context)) ?? [];
       if (!mustAskForWriters(step, context)) return dependencies;
-      const [hostShell, { smb, nfs }] = [getHostShell(context, step.node), getProtocols(step, context)];
+      const [hostShell, { smb, nfs }] = [getHostShell(context, step.machine), getProtocols(step, context)];
       const { clients, isMeasured } = nfs ? await readNfsWriters(hostShell, context) : noNfsWriters;
       const writers = smb ? valueOrDefault(await readSambaWriters(hostShell), []) : [];
       const activities = [

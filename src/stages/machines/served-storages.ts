@@ -13,9 +13,9 @@ import { getHostShell, getLocalShell, type RunContext } from '../../engine/conte
 import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 
 async function readServedStorages(step: MachineStep, context: RunContext): Promise<readonly string[]> {
-  const { addresses } = await runQueries(getHostShell(context, step.node), { addresses: globalIpAddressesQuery });
-  const sshAddress = context.hosts.get(step.node).ssh?.address;
-  const name = findMachineConfig(context.runtime.config, step)?.name ?? step.node;
+  const { addresses } = await runQueries(getHostShell(context, step.machine), { addresses: globalIpAddressesQuery });
+  const sshAddress = context.hosts.get(step.machine).ssh?.address;
+  const name = findMachineConfig(context.runtime.config, step)?.name ?? step.machine;
   const claimed = [...valueOrDefault(addresses, []), ...(sshAddress === undefined ? [] : [sshAddress])];
   const ownAddresses = excludeOtherMachinesAddresses(claimed, step, context.runtime.config);
   return listStoragesServedByMachine(

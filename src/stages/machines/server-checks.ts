@@ -15,7 +15,7 @@ import { mdArraysQuery } from '../../clients/linux/md-arrays.ts';
 
 export const storageServerHealthChecks: StageSpecificHealthChecks = {
   read: async (step, context) => {
-    const hostShell = getHostShell(context, step.node);
+    const hostShell = getHostShell(context, step.machine);
     const settings = findMachineConfig(context.runtime.config, step);
     return {
       ...(settings?.kind === 'pbs' ? await readBackupServerHealth(hostShell) : await readDiskHealth(hostShell)),

@@ -52,11 +52,11 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
     run: async (step, memo, context) => {
       const before = getListRecordedBeforePatching(step, 'interfaces', context) ?? [];
       const stable =
-        before.length > 0 ? await wrapQueryErrorAsStepNotStarted(listInterfacesKeepingNameAtBoot(getHostShell(context, step.node))) : [];
+        before.length > 0 ? await wrapQueryErrorAsStepNotStarted(listInterfacesKeepingNameAtBoot(getHostShell(context, step.machine))) : [];
       const lost = before.filter((interfaceName) => !stable.includes(interfaceName));
       if (lost.length > 0)
         throw new PauseError('reboot.refused', {
-          headline: `${step.node} was not restarted, because it might be unreachable afterwards`,
+          headline: `${step.machine} was not restarted, because it might be unreachable afterwards`,
           evidence: `udev would rename the network interface ${lost.join(', ')}`,
           advice: "fix the machine's network configuration, then restart the machine manually",
         });
@@ -125,7 +125,13 @@ export const machinePatchingStage: MachinePatchStage = {
     const startIndex = undo?.steps.findIndex(({ kind }) => kind === 'machines:start') ?? -1;
     if (undo === undefined || startIndex === -1) return undo;
     const bringOnline = {
-      ...createMachineStep(name, step.node, 'open', bringStorageServerOnlineHandler, 'the server was offline when its snapshot was taken'),
+      ...createMachineStep(
+        name,
+        step.machine,
+        'open',
+        bringStorageServerOnlineHandler,
+        'the server was offline when its snapshot was taken',
+      ),
       ...(step.guest === undefined ? {} : { guest: step.guest }),
     };
     return { ...undo, steps: [...undo.steps.slice(0, startIndex + 1), bringOnline, ...undo.steps.slice(startIndex + 1)] };

@@ -131,7 +131,7 @@ async function inspectAndPlan(
   const plan = await planAll(first);
   const guestsWithoutRollback = plan.machines
     .filter((turn) => installsSuspectWithoutRollback(turn, history.suspicions, runtime.ports.clock.now()))
-    .map(({ node }) => node);
+    .map(({ machine }) => machine);
   if (guestsWithoutRollback.length === 0) return { inspected: first, plan };
   const inspected = await Promise.all(
     first.map(async (one) =>
@@ -282,7 +282,7 @@ async function noteChangesBeforeRun(context: RunContext): Promise<void> {
 }
 
 function noteUnrelatedDamage(turn: PlannedMachine, records: readonly MachineRecord[]): PlannedMachine {
-  const items = findMachineRecord(records, turn.node)?.unrelatedDamage?.items;
+  const items = findMachineRecord(records, turn.machine)?.unrelatedDamage?.items;
   if (items === undefined || turn.mayRollBack !== true) return turn;
   const note = `no rollback for what an earlier one did not repair: ${formatShortList(items)}`;
   return { ...turn, note: turn.note === undefined ? note : `${turn.note}; ${note}` };

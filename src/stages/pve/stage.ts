@@ -48,7 +48,7 @@ export const pveStage: NodePatchStage = {
   listRefreshes: (seen, config, only) => {
     const hosts = new HostRegistry(seen.ownNode);
     hosts.updateNodes(seen);
-    return planAptRefreshSteps(seen, config, only).map(({ node }) => ({ on: hosts.get(node), refresh: aptUpdateArgv() }));
+    return planAptRefreshSteps(seen, config, only).map(({ machine }) => ({ on: hosts.get(machine), refresh: aptUpdateArgv() }));
   },
   prepare: prepareNodeRollout,
   plan: buildClusterPlan,

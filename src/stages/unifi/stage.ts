@@ -171,7 +171,7 @@ function planDevice(
   const disconnected = nodes.map((node) => (node === cluster.ownNode ? `${node} (which runs proxroll)` : node));
   return {
     stage: name,
-    node: device.name,
+    machine: device.name,
     steps: [
       ...(version === undefined && kind !== 'console'
         ? []
@@ -233,9 +233,9 @@ export const unifiStage: MachinePatchStage = {
   },
   getMaxConcurrency: () => 1,
   findSkipReason: findFailedSameModel,
-  recoveryTarget: ({ node, steps: [step] }, context) =>
+  recoveryTarget: ({ machine, steps: [step] }, context) =>
     step && {
-      subject: node,
+      subject: machine,
       expected: ['the device'],
       probe: async () => {
         const { condition } = (await retryLaterOnControllerError(fetchUnifiDeviceSnapshot(step, context))).device;
@@ -245,16 +245,18 @@ export const unifiStage: MachinePatchStage = {
 };
 
 /** Returns a reason to skip the device if another device of the same model has failed earlier in this run. */
-function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: RunContext): Cause | undefined {
+function findFailedSameModel({ machine: title, steps: [first] }: MachinePlan, context: RunContext): Cause | undefined {
   const { nodesDone, plan } = context.state();
   const getModel = (machine: string): string | undefined =>
-    plan?.machines?.find((planned) => planned.node === machine)?.steps[0]?.device?.model;
-  const failed = nodesDone.find((done) => done.node !== node && done.failed === true && getModel(done.node) === first?.device?.model);
+    plan?.machines?.find((planned) => planned.machine === machine)?.steps[0]?.device?.model;
+  const failed = nodesDone.find(
+    (done) => done.machine !== title && done.failed === true && getModel(done.machine) === first?.device?.model,
+  );
   return failed === undefined
     ? undefined
     : {
         code: 'turn.skipped',
-        headline: `${failed.node}, a device of the same model, failed earlier in this run`,
+        headline: `${failed.machine}, a device of the same model, failed earlier in this run`,
         advice: rich`check that device, then: ${cmd`proxroll run --stage ${name}`}`,
       };
 }

@@ -7,6 +7,7 @@ import type { RunEvent, RunEventPayload } from '../../model/run/event.ts';
 import { restoreCauses, restoreSkipCauses, restoreWaveCauses } from './turn-notes.ts';
 import { restoreNextWindow } from './window-pauses.ts';
 import { markUpToDateSkips, isOldUpToDateReason } from './up-to-date.ts';
+import { identifyMachines } from '../machine-identities.ts';
 
 type Warnings = readonly RunEventPayload<'warned'>[];
 
@@ -20,7 +21,7 @@ export class JournalUpgrade {
 
   /** @param line - The text from which the event was parsed. */
   convert(stored: object, version: number, line: string, warnings: Warnings): RunEvent {
-    const masked = this.#mask.maskDocument(fromStoredEvent(stored), line);
+    const masked = this.#mask.maskDocument(identifyMachines(fromStoredEvent(stored)), line);
     const event = restoreResults(version >= 4 ? masked : restoreNotes(markOldAdviceFields(masked), warnings));
     // Older runs lack facts that today's steps need.
     return event.type === 'run.began' && version < 5 ? { ...event, isCancelOnly: true } : event;

@@ -162,7 +162,7 @@ function renderPlanMachines({ nodePlans, machines = [], manualNode }: Plan, perm
     const planned = findPlannedBackup(machine);
     const backup = planned === undefined ? '' : planned.freeze === 'copy' ? ', backup that freezes it' : ', backup';
     const suffix = restart === undefined ? '' : restart.certainty === 'certain' ? ', restart' : ', may restart';
-    return { name: machine.node, text: `${machine.set === undefined ? 'is updated' : countPackages(machine.set)}${backup}${suffix}` };
+    return { name: machine.machine, text: `${machine.set === undefined ? 'is updated' : countPackages(machine.set)}${backup}${suffix}` };
   });
   const additional = nodePlans.flatMap((nodePlan) =>
     listAdditionalDisruptedGuests(nodePlan)
@@ -194,21 +194,23 @@ function describeEvacuation(method: EvacuationMethod): string {
 function renderRunMachines(state: RunState, permissions: AccountPermissions): SafeHtml {
   const rows = buildMachineStatusRows(state);
   const toLine = (row: MachineStatusRow): Line => ({
-    name: row.node,
+    name: row.machine,
     text: describeRow(row, state),
     status: isPausedForMaintenance(state) ? 'working' : row.status,
   });
   const plannedNodes = new Set(state.plan?.nodePlans.map(({ node }) => node));
   // Only rows that are known to be nodes are kept. Before the run has a plan, a row may also be a guest or an external machine, and must
   // not be mistaken for a node that was removed from the cluster.
-  const nodes = rows.filter(({ node }) => (plannedNodes.has(node) || permissions.nodes.has(node)) && mayAuditNode(permissions, node));
+  const nodes = rows.filter(
+    ({ machine }) => (plannedNodes.has(machine) || permissions.nodes.has(machine)) && mayAuditNode(permissions, machine),
+  );
   const auditable = new Set(
     state.plan?.machines?.flatMap((machine) => {
       const guest = findGuestOfMachinePlan(machine);
-      return guest !== undefined && mayAuditGuest(permissions, guest.vmid) ? machine.node : [];
+      return guest !== undefined && mayAuditGuest(permissions, guest.vmid) ? machine.machine : [];
     }),
   );
-  const patched = rows.filter(({ node }) => auditable.has(node));
+  const patched = rows.filter(({ machine }) => auditable.has(machine));
   return markup`${renderList('Nodes', nodes.map(toLine))}${renderList('Guests', [...listAffectedGuests(state, permissions), ...patched.map(toLine)])}`;
 }
 

@@ -111,8 +111,8 @@ function drawTargets({ nodePlans, machines = [] }: Plan, seed: number): readonly
   const stream = new SeededRandom(seed).stream('targets');
   const groups = [
     nodePlans.map(({ node }) => node),
-    machines.flatMap(({ stage, node, steps: [step] }) =>
-      stage === 'machines' || stage === 'guests' ? `${step?.guest?.vmid ?? node}` : [],
+    machines.flatMap(({ stage, machine, steps: [step] }) =>
+      stage === 'machines' || stage === 'guests' ? `${step?.guest?.vmid ?? machine}` : [],
     ),
   ];
   return groups.flatMap((names) => (names.length === 0 ? [] : [stream.pick(names)]));

@@ -22,7 +22,7 @@ function buildPlanned(save: RollbackSave = { kind: 'snapshot' }): PlannedGuestRo
     ...{ snapshot: 'proxroll-a', snapshotAtMs: Date.UTC(2026, 2, 2, 3) },
     ...(save.kind === 'none' ? { skipsSave: true } : {}),
   };
-  const plan = buildTestPlan({ nodePlans: [], machines: [buildTestMachinePlan({ node: title, steps })] });
+  const plan = buildTestPlan({ nodePlans: [], machines: [buildTestMachinePlan({ machine: title, steps })] });
   return { rollback, plan, findings: [] } as unknown as PlannedGuestRollback;
 }
 

@@ -17,7 +17,7 @@ const { world } = parseScenario(
   'scenario.yaml',
 );
 const bound = { approved: 'e1ff2239af0f' };
-const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' };
+const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', machine: 'pve2', why: '' };
 const ca = { vmid: 110, title: 'ct 110 (ca)', effect: 'restart' } as const;
 const dns = { vmid: 120, title: 'ct 120 (dns)', effect: 'restart' } as const;
 const shutDownDb = { guests: { policy: { 102: 'shutdown' } } };
@@ -91,16 +91,16 @@ test('journals that a guest which was to migrate live is now shut down, and the 
 
 test('admits the configured hooks for the run and for the unfinished machines that the plan names', async () => {
   const hooks = Object.fromEntries(['run', 'nodes', 'guests', 'machines'].map((name) => [name, { for: name, before: '/bin/note' }]));
-  const upgrade: MachineStep = { id: 'machines/nas/upgrade', kind: 'machines:upgrade', node: 'nas', why: '', awaited: '' };
+  const upgrade: MachineStep = { id: 'machines/nas/upgrade', kind: 'machines:upgrade', machine: 'nas', why: '', awaited: '' };
   const plan = buildTestPlan({
     nodePlans: [
-      buildTestNodePlan({ node: 'pve3', steps: [{ ...drain, node: 'pve3' }] }),
+      buildTestNodePlan({ node: 'pve3', steps: [{ ...drain, machine: 'pve3' }] }),
       buildTestNodePlan({ steps: [drain], disrupts: [dns] }),
     ],
-    machines: [buildTestMachinePlan({ node: 'nas', steps: [upgrade] })],
+    machines: [buildTestMachinePlan({ machine: 'nas', steps: [upgrade] })],
   });
   const harness = await createRun(plan, {}, { hooks });
-  await harness.record({ type: 'node.done', node: 'pve3', packages: 1, rebooted: false, left: [] });
+  await harness.record({ type: 'node.done', machine: 'pve3', packages: 1, rebooted: false, left: [] });
   await harness.drive(admitConfiguredHooks(harness.context));
   assert.deepEqual(
     harness.context.state().plan?.hooks?.map(({ name, subjects }) => [name, ...subjects]),
@@ -117,7 +117,7 @@ test('a bound run restarts only the Ceph daemons that its plan or a planned rebo
   const restart = (...ids: readonly string[]) =>
     buildNodeStep('restart-ceph', {
       id: 'pve/pve2/restart-osds',
-      node: 'pve2',
+      machine: 'pve2',
       daemons: ids.map((id) => ({ type: 'osd', id, host: 'pve2' })),
     }) as RestartCephStep;
   const harness = await createRun(node({ steps: [restart('2')] }), bound);

@@ -12,7 +12,7 @@ const world: WorldSpec = {
   ...threeNodeWorld,
   guests: { 110: { kind: 'lxc', name: 'ca', on: 'pve2' }, 120: { kind: 'lxc', name: 'dns', on: 'pve2' } },
 };
-const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' };
+const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', machine: 'pve2', why: '' };
 const ca = { vmid: 110, title: 'ct 110 (ca)', effect: 'restart' } as const;
 const dns = { vmid: 120, title: 'ct 120 (dns)', effect: 'restart' } as const;
 

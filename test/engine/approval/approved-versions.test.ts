@@ -78,7 +78,7 @@ test('limits a new run only if it needs an approval, has one, and must keep to i
 test('limits a resumed run to its own plan if the timer ran that with an approval, or it has an approval pin', async () => {
   const harness = await createApproved(undefined);
   const list = (run: Partial<UnfinishedRun>) => listLimitedMachines(harness, timer, { phase: 'paused', plan: buildTestPlan(), ...run });
-  const machines = [buildTestMachinePlan(), buildTestMachinePlan({ node: 'nas', set: buildPackageSet({ pins }) })];
+  const machines = [buildTestMachinePlan(), buildTestMachinePlan({ machine: 'nas', set: buildPackageSet({ pins }) })];
   assert.deepEqual(await list({ trigger: 'timer', approved: '0123456789ab' }), ['pve2']);
   assert.deepEqual(await list({ plan: buildTestPlan({ machines }) }), ['pve2', 'ct 201 (dns)', 'nas']);
   assert.equal(await list({ trigger: 'timer' }), undefined);
@@ -86,7 +86,7 @@ test('limits a resumed run to its own plan if the timer ran that with an approva
 });
 
 test("adds an update that has appeared since to the machine's plan, if the approval leaves it out", async () => {
-  const machines = [buildTestMachinePlan({ node: 'nas', set: buildPackageSet({ changes: [{ ...nano, name: 'vim' }] }) })];
+  const machines = [buildTestMachinePlan({ machine: 'nas', set: buildPackageSet({ changes: [{ ...nano, name: 'vim' }] }) })];
   const harness = await createRun(buildTestPlan({ machines }));
   const record = async (now: Partial<PackageSet>) => {
     await harness.drive(recordUpdatesLeftByApproval('nas', buildPackageSet(now), harness.context));
@@ -126,7 +126,7 @@ test('warns once of each machine whose approved security update is no longer ava
 
 test('marks only the approved turns that an obstacle prevents', async () => {
   const { runtime } = await createApproved(
-    buildTestPlan({ machines: ['stuck', 'current', 'off'].map((node) => buildTestMachinePlan({ node })) }),
+    buildTestPlan({ machines: ['stuck', 'current', 'off'].map((node) => buildTestMachinePlan({ machine: node })) }),
   );
   const skips = [
     { subject: 'stuck' },

@@ -28,8 +28,8 @@ test('the plan of a node lists the guests that it restarts or stops, by VMID', a
 });
 
 for (const [title, machine] of [
-  ['a patched guest does not count among the guests that its own steps disrupt', { node: dns.title, guest: dnsGuest }],
-  ['a machine outside the cluster disrupts the guests whose disks it serves', { node: 'nas' }],
+  ['a patched guest does not count among the guests that its own steps disrupt', { machine: dns.title, guest: dnsGuest }],
+  ['a machine outside the cluster disrupts the guests whose disks it serves', { machine: 'nas' }],
 ] as const)
   test(title, async () => {
     const { context, runtime } = await EngineHarness.create({ world });
@@ -39,14 +39,14 @@ for (const [title, machine] of [
 
 test('names no guest if the guests cannot be listed', async () => {
   const { context, runtime } = await EngineHarness.create({ world });
-  const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' };
+  const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', machine: 'pve2', why: '' };
   const cluster = { ...context.getClusterState(), guests: unknownValue('no quorum') };
   assert.deepEqual(listGuestsDisruptedBySteps([drain], buildTestPlan(), cluster, runtime.config), []);
 });
 
 test('a canary is restarted, even if a drain would stop it', async () => {
   const { context, runtime } = await EngineHarness.create({ world, config: { guests: { policy: { 110: 'shutdown' } } } });
-  const canary = buildNodeStep('canary', { node: 'pve2', canary: caGuest });
+  const canary = buildNodeStep('canary', { machine: 'pve2', canary: caGuest });
   assert.deepEqual(listGuestsDisruptedBySteps([canary], buildTestPlan(), context.getClusterState(), runtime.config), [ca]);
 });
 

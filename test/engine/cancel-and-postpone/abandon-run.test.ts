@@ -17,7 +17,7 @@ import { EngineHarness } from '../harness.ts';
 
 const run = '20260301-0400-0a84';
 const versions = [{ package: 'proxmox-kernel-6.17', version: '6.17.4-2' }];
-const reject: Step = { id: 'pve2/reject', kind: 'reject', node: 'pve2', why: '', versions, reason: 'it hangs' };
+const reject: Step = { id: 'pve2/reject', kind: 'reject', machine: 'pve2', why: '', versions, reason: 'it hangs' };
 const handover: RollbackHandover = {
   request: { node: 'pve2' },
   rollback: { kind: 'kernel', node: 'pve2', from: '6.17.4-2-pve', to: '6.14.11-4-pve', rejects: [] },
@@ -29,7 +29,7 @@ const handover: RollbackHandover = {
 const cancel = (harness: EngineHarness, refusal?: string): Promise<void> => harness.drive(revertAndAbandonRun(harness.context, refusal));
 const handOver = (harness: EngineHarness): Promise<void> => harness.drive(endRunForRollback(handover, harness.context));
 const listDoneSteps = (harness: EngineHarness): readonly string[] => harness.listEvents('step.done').map(({ step }) => step);
-const buildStep = (id: string, kind: string, node: string): Step => buildNodeStep(kind, { id, node, why: '' });
+const buildStep = (id: string, kind: string, node: string): Step => buildNodeStep(kind, { id, machine: node, why: '' });
 
 async function createInMaintenance(...nodes: readonly string[]): Promise<EngineHarness> {
   const harness = await EngineHarness.fromScenario('guests: { 101: { ha: { state: started } } }');
@@ -164,7 +164,7 @@ test('reports unfinished steps, remaining work, damaged guests and unhealthy nod
     nodes: { listLostGuests: async () => [guest], listFinalNodeProblems: async () => [node] },
   });
   await harness.startStep(await harness.planStep({ readPartialResult: async () => ({ effect: 'none' }) }));
-  await harness.record({ type: 'node.done', node: 'pve3', packages: 1, rebooted: false, left: ['a reboot is due'] });
+  await harness.record({ type: 'node.done', machine: 'pve3', packages: 1, rebooted: false, left: ['a reboot is due'] });
   await cancel(harness);
   assert.deepEqual(harness.events.slice(-4), [
     { type: 'step.abandoned', step: 'test/lamp/work', effect: 'none' },
@@ -174,8 +174,8 @@ test('reports unfinished steps, remaining work, damaged guests and unhealthy nod
       type: 'run.abandoned',
       outstanding: [],
       unfinished: [
-        { node: 'pve3', left: ['a reboot is due'] },
-        { node: 'vm 101', left: ['it is down'] },
+        { machine: 'pve3', left: ['a reboot is due'] },
+        { machine: 'vm 101', left: ['it is down'] },
       ],
       unhealthy: [guest, node],
     },

@@ -80,7 +80,7 @@ const confirmations: readonly RunEvent[] = [
   { type: 'guests.probed', turn: 'pve1', guests: [] },
   { type: 'ha.moved', vmid: 101, kind: 'qemu', title: 'vm 101', turn: 'pve1', from: 'pve1', to: 'pve2' },
   { type: 'change.reverted', change: { kind: 'noout', node: 'pve1' } },
-  { type: 'node.done', node: 'pve1', packages: 1, rebooted: false, left: [] },
+  { type: 'node.done', machine: 'pve1', packages: 1, rebooted: false, left: [] },
   { type: 'ceph.done', node: 'pve1', restarted: 1, left: [] },
 ];
 
@@ -119,8 +119,8 @@ test('counts the age of the cluster state from when reading began', async () => 
   );
 });
 
-const drain = buildNodeStep('drain', { id: 'pve2/drain', node: 'pve2', why: '' });
-const upgrade = buildNodeStep('upgrade', { id: 'pve2/upgrade', node: 'pve2', why: '' });
+const drain = buildNodeStep('drain', { id: 'pve2/drain', machine: 'pve2', why: '' });
+const upgrade = buildNodeStep('upgrade', { id: 'pve2/upgrade', machine: 'pve2', why: '' });
 const actions: readonly (readonly [when: string, act: (harness: EngineHarness) => Promise<void>, isOutdated: boolean])[] = [
   ['a guest leaves', (harness) => harness.record(leaving), true],
   ['a guest has arrived', (harness) => harness.record(arrived), true],

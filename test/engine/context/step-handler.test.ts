@@ -11,7 +11,7 @@ test('builds the pause for a timeout, with fixed advice or advice that names the
     ['wait', 'wait'],
     [(node: string, retry: RichText) => `check ${node}, then: ${retry}`, 'check nas, then: proxroll resume'],
   ] as const) {
-    const { code, reason } = createPauseOnTimeoutHandler('upgrade.deadline', describeTimeout, advice)({ node: 'nas' }, 'dpkg runs');
+    const { code, reason } = createPauseOnTimeoutHandler('upgrade.deadline', describeTimeout, advice)({ machine: 'nas' }, 'dpkg runs');
     assert.equal(code, 'upgrade.deadline');
     assert.deepEqual(new PauseError(code, reason).reason, { headline: 'nas is still upgrading', evidence: 'dpkg runs', advice: next });
   }
@@ -27,7 +27,7 @@ test('creates a machine step with the id and kind that journals store', () => {
   assert.deepEqual(createMachineStep('machines', 'nas', 'upgrade', handler, '3 packages'), {
     id: 'machines/nas/upgrade',
     kind: 'machines:upgrade',
-    node: 'nas',
+    machine: 'nas',
     why: '3 packages',
     awaited: 'apt to end',
     usuallyS: 90,
@@ -37,7 +37,7 @@ test('creates a machine step with the id and kind that journals store', () => {
 test('says "in time" only if the step has reached its deadline', () => {
   const onTimeout = createPauseOnTimeoutHandler('upgrade.deadline', (node, inTime) => `${node} did not finish${inTime}`, 'wait');
   assert.deepEqual(
-    ([undefined, 'deadline', 'attempts'] as const).map((limit) => onTimeout({ node: 'nas' }, '', undefined, limit).reason.headline),
+    ([undefined, 'deadline', 'attempts'] as const).map((limit) => onTimeout({ machine: 'nas' }, '', undefined, limit).reason.headline),
     ['nas did not finish in time', 'nas did not finish in time', 'nas did not finish'],
   );
 });

@@ -56,7 +56,7 @@ test('fetches no more changelogs after the timeout', async () => {
 
 test('never passes package names from a guest to apt on the local node', async () => {
   const { hostShell, requests } = createScriptedMachine('pve1', () => changelogAnswer('fixed'));
-  const guest = { stage: 'guests', node: 'web', steps: [], plannedWork: [], set: packageSet('dbus', 'nginx') };
+  const guest = { stage: 'guests', machine: 'web', steps: [], plannedWork: [], set: packageSet('dbus', 'nginx') };
   const found = await fetchPlanChangelogs(hostShell, { ...plan(track('pve1', 'dbus')), machines: [guest] }, clock(0));
   assert.deepEqual(
     found.map(({ name, nodes, changelog }) => [name, nodes, changelog.known]),
@@ -74,7 +74,7 @@ test('starts no download once a minute has passed', async () => {
   assert.deepEqual(requests, ['archive a']);
 });
 
-const guestPlan = { stage: 'guests', node: 'web', steps: [], plannedWork: [], set: packageSet('nginx') };
+const guestPlan = { stage: 'guests', machine: 'web', steps: [], plannedWork: [], set: packageSet('nginx') };
 const listReasons = (found: readonly PackageChangeWithChangelog[]) => found.map(({ changelog }) => (changelog.known ? '' : changelog.why));
 
 test('runs no command if only guests get packages', async () => {

@@ -41,21 +41,28 @@ const aroundGuests = { for: 'guests', before: pass, after: pass };
 const aroundNodes = { ...aroundGuests, for: 'nodes' };
 const aroundRun = { ...aroundGuests, for: 'run' };
 
-const nodeStep = (kind: string, node = 'pve2'): Step => ({ id: `pve/${node}/${kind}`, kind, node, why: '' }) as Step;
+const nodeStep = (kind: string, node = 'pve2'): Step => ({ id: `pve/${node}/${kind}`, kind, machine: node, why: '' }) as Step;
 const machineStep = (kind: MachineStepName, more: object = {}): MachineStep => ({
   id: `machines/nas/${kind}`,
   kind: `machines:${kind}`,
-  node: 'nas',
+  machine: 'nas',
   why: '',
   awaited: '',
   ...more,
 });
-const dnsStep = (kind: MachineStepName): MachineStep => machineStep(kind, { node: dns, guest: { vmid: 120, kind: 'lxc' } });
+const dnsStep = (kind: MachineStepName): MachineStep => machineStep(kind, { machine: dns, guest: { vmid: 120, kind: 'lxc' } });
 const stopped = (vmid: number, title: string): RunEvent => ({
   type: 'change.made',
   change: { kind: 'guest-stopped', vmid, guest: 'qemu', title, home: 'pve2' },
 });
-const done = (node: string, more: object = {}): RunEvent => ({ type: 'node.done', node, packages: 0, rebooted: false, left: [], ...more });
+const done = (node: string, more: object = {}): RunEvent => ({
+  type: 'node.done',
+  machine: node,
+  packages: 0,
+  rebooted: false,
+  left: [],
+  ...more,
+});
 
 /** Changes the list of guests in a reading of the cluster. The reading with which the run begins has the number 0. */
 type GuestListFault = (guests: ClusterState['guests'], reading: number) => ClusterState['guests'];

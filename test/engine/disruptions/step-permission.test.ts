@@ -304,7 +304,7 @@ for (const [earlier, isHeld] of [
 ] as const)
   test(`a hold that begins during a wait ${isHeld ? 'stops' : 'does not stop'} a machine after its ${earlier}`, async () => {
     const harness = await EngineHarness.create({ began: { trigger: 'timer' } });
-    await harness.finishStep(await harness.planStep({ name: 'upgrade', step: { node: 'other' } }));
+    await harness.finishStep(await harness.planStep({ name: 'upgrade', step: { machine: 'other' } }));
     await harness.finishStep(await harness.planStep({ name: earlier }));
     const step = await harness.planStep({
       name: 'restart',

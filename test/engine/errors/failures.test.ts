@@ -15,7 +15,7 @@ import { EngineHarness } from '../harness.ts';
 const unreachable = new ShellError('unreachable', 'pve2', ['true'], 'no route');
 const createPause = (code: PauseCode): PauseError =>
   new PauseError(code, { headline: 'it failed', evidence: 'exit 1', advice: 'repair it' });
-const nodeStep = (kind: string): Step => buildNodeStep(kind, { id: `pve/pve2/${kind}`, node: 'pve2' });
+const nodeStep = (kind: string): Step => buildNodeStep(kind, { id: `pve/pve2/${kind}`, machine: 'pve2' });
 const skip = (error: unknown) =>
   runOrReturnSkipReason('nas', {}, (): never => {
     throw error;

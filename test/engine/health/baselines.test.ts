@@ -28,7 +28,7 @@ function createRun(options: HarnessOptions = {}): Promise<EngineHarness> {
 }
 
 const probed = (...guests: readonly GuestHealthBaseline[]): RunEvent => ({ type: 'guests.probed', turn: 'pve2', guests });
-const done = (node: string): RunEvent => ({ type: 'node.done', node, packages: 1, rebooted: false, left: [] });
+const done = (node: string): RunEvent => ({ type: 'node.done', machine: node, packages: 1, rebooted: false, left: [] });
 const listTitles = ({ context }: EngineHarness): readonly string[] => listRunBaselines(context).map(({ title }) => title);
 
 const identities: readonly [what: string, baseline: GuestHealthBaseline, titles: readonly string[]][] = [
@@ -78,10 +78,10 @@ for (const [state, nodes, titles] of [
       name: 'appliances',
       steps: {},
       plan: () => Promise.resolve({ machines: [], skippedMachines: [] }),
-      getHealthBaseline: ({ node }) => ({ title: node, probes: [], uid: 'nas-1' }),
+      getHealthBaseline: ({ machine }) => ({ title: machine, probes: [], uid: 'nas-1' }),
     };
     const harness = await createRun({ nodes, later: [appliances] });
-    const plan = buildTestPlan({ machines: [buildTestMachinePlan({ stage: 'appliances', node: 'nas' })] });
+    const plan = buildTestPlan({ machines: [buildTestMachinePlan({ stage: 'appliances', machine: 'nas' })] });
     await harness.record({ type: 'plan.made', plan }, done('nas'), probed({ ...shop, uid: 'shop-1' }));
     assert.deepEqual(listTitles(harness), titles);
   });
@@ -107,12 +107,12 @@ test('a machine awaits its own verification from the beginning of its turn until
 
 test('a machine that has failed, or was skipped for a fault, does not count as patched', async () => {
   const harness = await createRun();
-  const machines = ['dns', 'mail', 'wiki'].map((node) => buildTestMachinePlan({ node }));
+  const machines = ['dns', 'mail', 'wiki'].map((node) => buildTestMachinePlan({ machine: node }));
   const end = { type: 'node.done', packages: 0, rebooted: false, left: [] } as const;
   await harness.record({ type: 'plan.made', plan: buildTestPlan({ machines }) }, done('dns'));
-  await harness.record({ ...end, node: 'mail', failed: true }, { ...end, node: 'wiki', isSkippedForFault: true });
+  await harness.record({ ...end, machine: 'mail', failed: true }, { ...end, machine: 'wiki', isSkippedForFault: true });
   assert.deepEqual(
-    listPatchedMachines(harness.context).map(({ machinePlan }) => machinePlan.node),
+    listPatchedMachines(harness.context).map(({ machinePlan }) => machinePlan.machine),
     ['dns'],
   );
 });

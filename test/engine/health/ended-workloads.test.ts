@@ -28,8 +28,8 @@ const later = [
 const withTurn = (stage: string): object => ({
   plan: {
     machines: [
-      { node: 'switch', stage: 'unifi' },
-      { node: 'apps', stage },
+      { machine: 'switch', stage: 'unifi' },
+      { machine: 'apps', stage },
     ],
   },
 });

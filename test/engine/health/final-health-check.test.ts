@@ -32,8 +32,8 @@ async function createRun({ readings = [allWell], probeMs = 0, darkForMs = 0, nod
   const lamps: MachinePatchStage = {
     ...unchecked,
     name: 'lamps',
-    recoveryTarget: ({ node }) => ({
-      subject: node,
+    recoveryTarget: ({ machine }) => ({
+      subject: machine,
       expected: ['guest-agent'],
       probe: async () => {
         await harness.clock.sleep(probeMs);
@@ -44,7 +44,7 @@ async function createRun({ readings = [allWell], probeMs = 0, darkForMs = 0, nod
   const systems: MachinePatchStage = {
     ...unchecked,
     name: 'systems',
-    getHealthBaseline: ({ node }) => ({ title: node, guest: { vmid: 120, kind: 'qemu' }, probes: ['tcp://:82'] }),
+    getHealthBaseline: ({ machine }) => ({ title: machine, guest: { vmid: 120, kind: 'qemu' }, probes: ['tcp://:82'] }),
   };
   let reads = 0;
   const harness: EngineHarness = await EngineHarness.create({
@@ -59,11 +59,14 @@ async function createRun({ readings = [allWell], probeMs = 0, darkForMs = 0, nod
 }
 
 function planned(...machines: readonly (readonly [stage: string, node: string])[]): RunEvent {
-  return { type: 'plan.made', plan: buildTestPlan({ machines: machines.map(([stage, node]) => buildTestMachinePlan({ stage, node })) }) };
+  return {
+    type: 'plan.made',
+    plan: buildTestPlan({ machines: machines.map(([stage, node]) => buildTestMachinePlan({ stage, machine: node })) }),
+  };
 }
 
 function done(node: string, more: { readonly failed?: true } = {}): RunEvent {
-  return { type: 'node.done', node, packages: 1, rebooted: false, left: [], ...more };
+  return { type: 'node.done', machine: node, packages: 1, rebooted: false, left: [], ...more };
 }
 
 function probed(...probes: readonly string[]): RunEvent {

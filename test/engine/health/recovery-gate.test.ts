@@ -116,7 +116,7 @@ for (const [isBaseline, passing] of [
     const harness = await createRun({ machines: { nas: { kind: 'linux', host: address, checks: ['tcp://:80', 'tcp://:81'] } } });
     harness.world.guest(120).hangs = true;
     harness.after(4000, () => (harness.world.guest(120).hangs = false));
-    const step: MachineStep = { id: 'machines/nas/upgrade', kind: 'machines:upgrade', node: 'nas', why: '', awaited: '' };
+    const step: MachineStep = { id: 'machines/nas/upgrade', kind: 'machines:upgrade', machine: 'nas', why: '', awaited: '' };
     const endpoints = { addresses: [address], ports: [] };
     assert.deepEqual(await harness.drive(listPassingServiceChecks(step, endpoints, isBaseline, harness.context)), passing);
   });
@@ -191,7 +191,7 @@ test('a request to pause ends the wait for a guest, without accepting it as down
   assert.equal((await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context))).code, 'asked');
 });
 
-const shopDone = { type: 'node.done', node: shop.title, packages: 0, rebooted: false, left: [] } as const;
+const shopDone = { type: 'node.done', machine: shop.title, packages: 0, rebooted: false, left: [] } as const;
 const exemptions: readonly [why: string, pings: number, prepare: (harness: EngineHarness) => Promise<unknown>, stopped?: number[]][] = [
   ['is meant to be stopped', 0, () => Promise.resolve(), [120]],
   ['was accepted as down', 0, (harness) => acceptAsDown(harness, 120)],

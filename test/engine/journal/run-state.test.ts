@@ -32,8 +32,8 @@ test('drops an interrupted Ceph restart that the run has skipped', () => {
   const daemons = [{ type: 'mon', id: 'pve2', host: 'pve2' }] as const;
   const id = 'pve/pve2/restart-mon.pve2';
   const events: readonly (typeof first.event)[] = [
-    { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: [], hasOutdatedCeph: true },
-    { type: 'steps.planned', wave: 'restart-ceph', steps: [{ id, kind: 'restart-ceph', node: 'pve2', why: 'old code', daemons }] },
+    { type: 'node.done', machine: 'pve2', packages: 0, rebooted: false, left: [], hasOutdatedCeph: true },
+    { type: 'steps.planned', wave: 'restart-ceph', steps: [{ id, kind: 'restart-ceph', machine: 'pve2', why: 'old code', daemons }] },
     { type: 'step.started', step: id, why: 'old code', remembered: { outdated: ['pve2'] } },
     { type: 'ceph.done', node: 'pve2', restarted: 0, left: ['reboot is set to never'] },
   ];
@@ -44,7 +44,7 @@ test('drops an interrupted Ceph restart that the run has skipped', () => {
 test('drops an interrupted parallel step that the new plan of its group no longer contains', () => {
   const first = journals[0]?.[0];
   assert.ok(first !== undefined);
-  const steps = ['pve1', 'pve2'].map((node) => ({ id: `pve/${node}/balancer-off`, kind: 'balancer-off', node, why: '' }) as const);
+  const steps = ['pve1', 'pve2'].map((node) => ({ id: `pve/${node}/balancer-off`, kind: 'balancer-off', machine: node, why: '' }) as const);
   const events: readonly (typeof first.event)[] = [
     { type: 'steps.planned', wave: 'balancer-off', steps },
     { type: 'step.started', step: 'pve/pve1/balancer-off', why: '', remembered: {} },

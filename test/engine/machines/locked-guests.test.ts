@@ -10,7 +10,7 @@ import { BackupSite, backupTask } from '../backup-jobs/backup-site.ts';
 import { formatCause } from '../../../src/model/run/cause.ts';
 
 const turn = buildTestMachinePlan({
-  node: 'web',
+  machine: 'web',
   steps: [{ ...buildMachineStep('guests:upgrade'), guest: { kind: 'qemu', vmid: 101 }, usuallyS: 300 }],
 });
 const plainStage: MachinePatchStage = { name: 'guests', steps: {}, plan: () => Promise.resolve({ machines: [], skippedMachines: [] }) };
@@ -99,8 +99,8 @@ for (const [what, guests, run, minutes] of [
     const site = await BackupSite.create({
       config: { deadlines: { drain: 30, run } },
       events: [
-        { type: 'plan.made', plan: buildTestPlan({ machines: [turn, { ...turn, node: 'db' }] }) },
-        { type: 'node.done', node: 'db', stage: 'guests', packages: 1, rebooted: false, left: [] },
+        { type: 'plan.made', plan: buildTestPlan({ machines: [turn, { ...turn, machine: 'db' }] }) },
+        { type: 'node.done', machine: 'db', stage: 'guests', packages: 1, rebooted: false, left: [] },
       ],
     });
     await site.clock.pass(120_000);

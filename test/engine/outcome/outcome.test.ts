@@ -15,7 +15,7 @@ const cancelled: RunEvent = { type: 'run.abandoned', outstanding: [] };
 const drained: RunEvent = { type: 'run.paused', code: 'node.drained', headline: 'pve2 is drained', evidence: '', advice: '' };
 
 function turn(fields: Partial<RunEventPayload<'node.done'>> = {}): RunEvent {
-  return { type: 'node.done', node: 'pve2', packages: 2, rebooted: true, left: [], ...fields };
+  return { type: 'node.done', machine: 'pve2', packages: 2, rebooted: true, left: [], ...fields };
 }
 
 function after(start: readonly TimedEvent[], ...events: readonly RunEvent[]) {
@@ -23,7 +23,7 @@ function after(start: readonly TimedEvent[], ...events: readonly RunEvent[]) {
 }
 
 const unchanged = { packages: 0, rebooted: false } as const;
-const failedGuest = turn({ ...unchanged, node: 'ct 110 (dns)', stage: 'guests', failed: true, left: ['apt-get update failed'] });
+const failedGuest = turn({ ...unchanged, machine: 'ct 110 (dns)', stage: 'guests', failed: true, left: ['apt-get update failed'] });
 
 const cases: readonly [title: string, state: ReturnType<typeof after>, run: RunOutcome, pve2: MachineOutcome][] = [
   ['before a turn', after(planned), 'running', 'waiting'],

@@ -14,7 +14,7 @@ const withLists: MachinePatchStage = {
   ...withoutLists,
   name: 'servers',
   refresh: () =>
-    Promise.resolve([{ on: nas, refresh: ['apt-get', 'update'], step: { ...buildMachineStep('servers:refresh'), node: 'nas' } }]),
+    Promise.resolve([{ on: nas, refresh: ['apt-get', 'update'], step: { ...buildMachineStep('servers:refresh'), machine: 'nas' } }]),
 };
 
 async function refresh(only: readonly string[], fault?: CallFault, config: object = {}) {

@@ -22,7 +22,7 @@ function container(vmid: number, updates: readonly string[], words = restarting,
     return {
       id: `guests/${node}/${word}`,
       kind: `guests:${word as MachineStepName}`,
-      node,
+      machine: node,
       why: '',
       awaited: '',
       guest: { kind: 'lxc', vmid },
@@ -35,7 +35,7 @@ function container(vmid: number, updates: readonly string[], words = restarting,
   const set = { changes, removals: [], keptBack: [] };
   return {
     stage: 'guests',
-    node,
+    machine: node,
     steps: words.split(' ').map(step),
     precheck: step('precheck'),
     plannedWork: [],
@@ -87,7 +87,7 @@ test('splits the turn of an HA container that 0.7.0 planned, unless its update h
 test('puts HA containers after the guests that can verify their update', () => {
   const nodePlans = schedule([container(120, ['libc6=2'], underHa), second, container(130, ['libc6=2'])]);
   assert.deepEqual(
-    selectGuestsPatchedBeforeNodes(nodePlans).map(({ node }) => node),
+    selectGuestsPatchedBeforeNodes(nodePlans).map(({ machine }) => machine),
     ['ct 121', 'ct 120'],
   );
 });

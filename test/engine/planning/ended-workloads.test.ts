@@ -19,7 +19,7 @@ function createShell(...startedByHand: readonly string[]): Shell {
 }
 
 function planRestart(node: string, fields: object = {}): Partial<Plan> {
-  return { machines: [buildTestMachinePlan({ node, steps: [{ ...buildMachineStep('guests:restart'), ...fields }] })] };
+  return { machines: [buildTestMachinePlan({ machine: node, steps: [{ ...buildMachineStep('guests:restart'), ...fields }] })] };
 }
 
 function find(plan: Partial<Plan>, shell = createShell('bot')): ReturnType<typeof findEndedWorkloads> {

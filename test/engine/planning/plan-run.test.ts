@@ -67,13 +67,13 @@ test('checks and plans the selected nodes, and stores the plan with the state th
 });
 
 test('does not plan a machine again whose turn is over', async () => {
-  const machines = ['hall', 'attic'].map((node) => buildTestMachinePlan({ stage: 'lamps', node, steps: [] }));
+  const machines = ['hall', 'attic'].map((node) => buildTestMachinePlan({ stage: 'lamps', machine: node, steps: [] }));
   const lamps: MachinePatchStage = { name: 'lamps', steps: {}, plan: () => Promise.resolve({ machines, skippedMachines: [] }) };
   const harness = await createRun({ later: [lamps] });
-  await harness.record({ type: 'node.done', node: 'hall', packages: 0, rebooted: false, left: [] });
+  await harness.record({ type: 'node.done', machine: 'hall', packages: 0, rebooted: false, left: [] });
   await harness.drive(admit(harness, operator));
   assert.deepEqual(
-    harness.context.state().plan?.machines?.map(({ node }) => node),
+    harness.context.state().plan?.machines?.map(({ machine }) => machine),
     ['attic'],
   );
 });

@@ -7,7 +7,7 @@ import { buildTestMachinePlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
 
 test('adds what each stage has selected and inspected to the result of planning', async () => {
-  const planned = { machines: [buildTestMachinePlan({ node: 'lamp' })], skippedMachines: [] };
+  const planned = { machines: [buildTestMachinePlan({ machine: 'lamp' })], skippedMachines: [] };
   const lamps: MachinePatchStage = { name: 'lamps', steps: {}, plan: () => Promise.resolve(planned) };
   // The recorder passes this value on without reading it.
   const system = {} as InspectedSystem;

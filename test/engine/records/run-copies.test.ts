@@ -113,7 +113,7 @@ const updates: readonly (readonly [
     'a turn that has not ended',
     [a],
     repaired,
-    [{ type: 'node.done', node: 'pve1', packages: 1, rebooted: false, left: [] }, ...turn().slice(0, -1)],
+    [{ type: 'node.done', machine: 'pve1', packages: 1, rebooted: false, left: [] }, ...turn().slice(0, -1)],
     'a for failure, new for restart',
   ],
   ['a turn that has only made its backup', [a], {}, turn({ done: ['vzdump'] }).slice(0, -1), 'a, new'],

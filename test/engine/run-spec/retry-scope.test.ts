@@ -12,9 +12,12 @@ const stage: MachinePatchStage = {
   name: 'machines',
   steps: {},
   plan: () =>
-    Promise.resolve({ machines: ['web', 'db'].map((node) => buildTestMachinePlan({ node })), skippedMachines: ['nas', 'pbs'].map(skip) }),
+    Promise.resolve({
+      machines: ['web', 'db'].map((node) => buildTestMachinePlan({ machine: node })),
+      skippedMachines: ['nas', 'pbs'].map(skip),
+    }),
 };
-const refresh = () => Promise.resolve(['web', 'db'].map((node) => ({ step: { node } })));
+const refresh = () => Promise.resolve(['web', 'db'].map((machine) => ({ step: { machine } })));
 const nodes = { plan: () => buildTestPlan({ skippedMachines: ['pve1', 'pve3'].map(skip) }) };
 const runtime = { config: config(), stages: { nodes, later: [stage, { ...stage, refresh }] } } as unknown as Runtime;
 
@@ -30,10 +33,13 @@ test('a retry neither refreshes, patches nor lists a completed machine', async (
   const [plain, refreshing] = retry.stages.later;
   const { skipsBlockedWork, skippedMachines } = retry.stages.nodes.plan(cluster, retry.config, []);
   assert.deepEqual([skipsBlockedWork, skippedMachines], [true, [skip('pve3')]]);
-  assert.deepEqual(await plain?.plan(retry, cluster), { machines: [buildTestMachinePlan({ node: 'db' })], skippedMachines: [skip('pbs')] });
+  assert.deepEqual(await plain?.plan(retry, cluster), {
+    machines: [buildTestMachinePlan({ machine: 'db' })],
+    skippedMachines: [skip('pbs')],
+  });
   const { signal } = new AbortController();
   assert.deepEqual(
     [await plain?.refresh?.(retry, cluster, signal), await refreshing?.refresh?.(retry, cluster, signal)],
-    [undefined, [{ step: { node: 'db' } }]],
+    [undefined, [{ step: { machine: 'db' } }]],
   );
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { container, installUnattended, newKernel } from './unattended-site.ts';
+import { listPlannedMachines } from '../../../src/model/plan/plan.ts';
 
 const settings = `guests: { patch: { type:ct: true }, policy: { shop: leave } }
 schedules:
@@ -26,10 +27,7 @@ async function approvePlan() {
     ...site,
     apt,
     onFailure: (act: () => void) => world.log.listen(({ event }) => void (event.type === 'apt.ended' && event.exitCode !== 0 && act())),
-    listPlans: () =>
-      events.flatMap((event) =>
-        event.type === 'plan.made' ? [...event.plan.nodePlans, ...(event.plan.machines ?? [])].map(({ node }) => node).join(', ') : [],
-      ),
+    listPlans: () => events.flatMap((event) => (event.type === 'plan.made' ? listPlannedMachines(event.plan).join(', ') : [])),
     listApprovalFiles: () => [...program.disk.files.keys()].flatMap((path) => /[\w-]*approv\w+\.json/.exec(path) ?? []),
   };
 }

@@ -21,7 +21,7 @@ import {
 } from './stored-runs.ts';
 
 const config = `${threeWindows}\ntimer: approved-plans\nguests: { patch: { all: true } }`;
-const machines = ['web', 'db'].map((node) => buildTestMachinePlan({ node }));
+const machines = ['web', 'db'].map((node) => buildTestMachinePlan({ machine: node }));
 const plan = (more: Partial<Plan> = {}, atMs = 1): RunEvent => ({
   type: 'plan.made',
   plan: buildTestPlan({ machines, ...more }),

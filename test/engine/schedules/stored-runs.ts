@@ -14,7 +14,7 @@ export const approval = { digest: '0123456789ab', atMs: 1 };
 export const threeWindows = 'schedule: sun 06:00\nwindows: [sun 06:00-07:00, sun 08:00-09:00, sun 10:00-11:00]';
 
 export function endTurn(node: string, more: Partial<Extract<RunEvent, { type: 'node.done' }>> = {}): RunEvent {
-  return { type: 'node.done', node, packages: 1, rebooted: false, left: [], ...more };
+  return { type: 'node.done', machine: node, packages: 1, rebooted: false, left: [], ...more };
 }
 
 /** The site has a used approval. */

@@ -88,7 +88,7 @@ async function pauseForLateNode({
   events = [],
 }: LateNode = {}): Promise<EngineHarness> {
   const harness = await EngineHarness.create({ began: trigger === 'timer' ? { trigger } : {}, config: { time_zone: 'UTC', ...settings } });
-  const step: RebootStep = { id: 'pve2/reboot', kind: 'reboot', node: 'pve2', why: '' };
+  const step: RebootStep = { id: 'pve2/reboot', kind: 'reboot', machine: 'pve2', why: '' };
   await harness.record(...events);
   await harness.startStep(step, isBack ? { bootId: '00000000-0000-4000-8000-000000000000' } : {});
   await harness.record({ type: 'run.paused', code: 'reboot.deadline', step: step.id, headline: '', evidence: '', advice: '' });

@@ -224,7 +224,7 @@ test('only the timer leaves out the work that stays blocked', async () => {
 });
 
 const upgradeOnly = buildTestPlan();
-const rebootSteps = ['upgrade', 'stop-guests', 'reboot'].map((kind) => buildNodeStep(kind, { node: 'pve2' }));
+const rebootSteps = ['upgrade', 'stop-guests', 'reboot'].map((kind) => buildNodeStep(kind, { machine: 'pve2' }));
 const stoppingDb = buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: rebootSteps })] });
 for (const [what, reduced, finding, expected] of [
   ['approved work', upgradeOnly, warning('a'), ['reboot pve2']],

@@ -28,7 +28,7 @@ test('previews a plan with only that guest, and changes nothing', async () => {
   const planned = await harness.drive(previewGuestRollback(harness.runtime, { guest: '120' }, []));
   assert.ok('plan' in planned);
   const { rollback, plan } = planned;
-  assert.deepEqual([rollback.snapshot, plan.nodePlans, plan.machines?.map(({ node }) => node)], [first, [], ['ct 120 (shop)']]);
+  assert.deepEqual([rollback.snapshot, plan.nodePlans, plan.machines?.map(({ machine }) => machine)], [first, [], ['ct 120 (shop)']]);
   assert.deepEqual(harness.changingCommands, []);
 });
 

@@ -5,7 +5,7 @@ import type { Step } from '../../../src/model/plan/step.ts';
 import { buildNodeStep } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
 
-const nodeStep = buildNodeStep('refresh', { id: 'pve/pve2/refresh', node: 'pve2', why: '' });
+const nodeStep = buildNodeStep('refresh', { id: 'pve/pve2/refresh', machine: 'pve2', why: '' });
 const createOutage = (evidence: string): OutageError => new OutageError('refresh.failed', { headline: 'no lists', evidence, advice: '' });
 const [first, later] = [createOutage('first'), createOutage('later')];
 

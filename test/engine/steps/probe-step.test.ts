@@ -146,6 +146,6 @@ test("watches the guests that the run holds at each probe of a machine's step, b
   });
   const poll = (step: Step) => harness.drive(pollUntilSettled(createStepExecution(step, harness.context), {}));
   await poll(await harness.planStep({ probe }));
-  await poll(buildNodeStep('rejoin', { node: 'pve2' }));
+  await poll(buildNodeStep('rejoin', { machine: 'pve2' }));
   assert.deepEqual(calls, ['watch', 'probe', 'watch', 'probe', 'probe']);
 });

@@ -18,10 +18,10 @@ function replay(events: readonly RunEvent[]): RunState {
   return replayJournalEntries([began, ...events.map((event) => ({ ...began, event }))]) ?? assert.fail('there is no state');
 }
 
-const drain = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2' } as Step;
-const upgrade = { id: 'pve/pve2/upgrade', kind: 'upgrade', node: 'pve2' } as Step;
-const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2' } as Step;
-const nasUpgrade = { id: 'machines/nas/upgrade', kind: 'machines:dnf-upgrade', node: 'nas' } as Step;
+const drain = { id: 'pve/pve2/drain', kind: 'drain', machine: 'pve2' } as Step;
+const upgrade = { id: 'pve/pve2/upgrade', kind: 'upgrade', machine: 'pve2' } as Step;
+const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', machine: 'pve2' } as Step;
+const nasUpgrade = { id: 'machines/nas/upgrade', kind: 'machines:dnf-upgrade', machine: 'nas' } as Step;
 
 const plan = (wave: StepGroupId, ...steps: readonly Step[]): RunEvent => ({ type: 'steps.planned', wave, steps });
 const start = ({ id }: Step): RunEvent => ({ type: 'step.started', step: id, why: '', remembered: {} });

@@ -32,7 +32,7 @@ const withBackup = (changes: Partial<PlannedBackup> = {}): Plan => {
 const poolHook = { name: 'pool', subjects: ['pve2', 'pve9'], before: ['/bin/a'] };
 const mailHook = { ...poolHook, name: 'mail' };
 const stoppingDb = node({ disrupts: [{ vmid: 101, title: 'vm 101 (db)', effect: 'stop' }] }, 'upgrade');
-const webWithAgent = buildTestMachinePlan({ node: 'vm 202 (web)', steps: [buildMachineStep('guests:agent')] });
+const webWithAgent = buildTestMachinePlan({ machine: 'vm 202 (web)', steps: [buildMachineStep('guests:agent')] });
 const afterWeb = (plan: Plan): Plan => ({ ...plan, machines: [webWithAgent, ...(plan.machines ?? [])] });
 const noPackages = { set: buildPackageSet({ changes: [] }) };
 const mayRestart = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
@@ -117,7 +117,7 @@ test('further packages are covered if the configuration says so, but a further r
 });
 
 test('a restart is approved if the plan announces it for that machine, or if no approval is needed', () => {
-  const plans = [undefined, afterWeb(guest(mayRestart, 'upgrade')), guest({ node: 'nas' }, 'restart'), buildTestPlan()];
+  const plans = [undefined, afterWeb(guest(mayRestart, 'upgrade')), guest({ machine: 'nas' }, 'restart'), buildTestPlan()];
   assert.deepEqual(
     plans.map((plan) => isRestartApproved('ct 201 (dns)', plan)),
     [true, true, false, false],

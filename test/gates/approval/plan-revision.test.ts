@@ -188,7 +188,8 @@ test('only a run that is not bound installs other packages in a later window', (
 });
 
 test('admits a restart after the upgrade only if the plan announced it for that machine', () => {
-  const admits = (changes: Partial<MachinePlan>, name = 'nas') => admitLateRestart(name, machine({ node: 'nas', steps: [], ...changes }));
+  const admits = (changes: Partial<MachinePlan>, name = 'nas') =>
+    admitLateRestart(name, machine({ machine: 'nas', steps: [], ...changes }));
   const announced = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
   assert.deepEqual([admits(announced), admits(announced, 'other'), admits({})], [true, false, false]);
   const admitsReboot = (steps: NodePlan['steps']) => admitLateRestart('pve2', node({ node: 'pve2', steps }));

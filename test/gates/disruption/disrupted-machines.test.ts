@@ -37,11 +37,11 @@ expect: { run: finished }`,
 const config = configSchema.parse(scenario.config);
 const { cluster: clusterState, plan } = await planSimulatedCluster(scenario, config);
 
-const nodeStep = (kind: string, more: object = {}) => ({ id: kind, kind, node: 'pve1', why: '', ...more }) as Step;
+const nodeStep = (kind: string, more: object = {}) => ({ id: kind, kind, machine: 'pve1', why: '', ...more }) as Step;
 const machineStep = (kind: MachineStep['kind'], more: Partial<MachineStep> = {}): Step => ({
   id: kind,
   kind,
-  node: 'nas',
+  machine: 'nas',
   why: '',
   awaited: '',
   ...more,
@@ -106,7 +106,7 @@ test('a container without failback is disrupted at the end of maintenance only i
 
 test("the end of maintenance does not disrupt the containers of another node's plan", () => {
   const guests = mapQueryResult(clusterState.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
-  assert.deepEqual(listNames(nodeStep('maintenance-off', { node: 'pve3' }), { ...clusterState, guests }), []);
+  assert.deepEqual(listNames(nodeStep('maintenance-off', { machine: 'pve3' }), { ...clusterState, guests }), []);
 });
 
 test('the end of maintenance disrupts no guest that stayed, whatever is known about HA', () => {
@@ -165,11 +165,11 @@ test('describes nodes, machines, devices and guests with the cause of their disr
     { kind: 'machine', title: 'nas', name: 'nas', turn: 'nas', configKey: 'nas' },
     { kind: 'guest', title: 'ct 201 (moves)', name: 'moves', turn: 'nas', guest: { vmid: 201, kind: 'lxc', node: 'pve1', tags: ['k8s'] } },
   ]);
-  assert.deepEqual(list(machineStep('unifi:restart', { node: 'attic', device: { controller: 'site', mac: '', model: '' } })), [
+  assert.deepEqual(list(machineStep('unifi:restart', { machine: 'attic', device: { controller: 'site', mac: '', model: '' } })), [
     { kind: 'machine', title: 'attic', name: 'attic', turn: 'attic', configKey: 'site' },
   ]);
   const title = 'vm 202 (stops)';
-  assert.deepEqual(list(machineStep('machines:upgrade', { node: title, guest: { kind: 'qemu', vmid: 202 } })), [
+  assert.deepEqual(list(machineStep('machines:upgrade', { machine: title, guest: { kind: 'qemu', vmid: 202 } })), [
     { kind: 'guest', title, name: 'stops', turn: title, guest: { vmid: 202, kind: 'qemu', node: 'pve1', tags: [] }, configKey: 'backup' },
   ]);
 });

@@ -65,7 +65,7 @@ const cases: readonly (readonly [string, Partial<PausedRunFacts>, Partial<Reserv
   ],
   [
     'a guest that it has taken out of HA',
-    { temporaryChanges: [{ kind: 'ha-ignored', node: guest.title, sid: 'vm:101', back: buildMachineStep('guests:ha-on') }] },
+    { temporaryChanges: [{ kind: 'ha-ignored', machine: guest.title, sid: 'vm:101', back: buildMachineStep('guests:ha-on') }] },
     { vmids: [101] },
   ],
   ['everything on request', { isPausedByPerson: true }, { isEverything: true }],

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { getStepConditions, type StepSituation } from '../../../src/gates/run-control/step-conditions.ts';
 import type { Step } from '../../../src/model/plan/step.ts';
 
-const createStep = (kind: string, node = 'nas') => ({ id: kind, kind, node, why: '' }) as Step;
+const createStep = (kind: string, node = 'nas') => ({ id: kind, kind, machine: node, why: '' }) as Step;
 
 /** Returns the requests that stop the step, followed by the other conditions that apply. */
 function listConditions(kind: string, situation: Partial<StepSituation> = {}): string {

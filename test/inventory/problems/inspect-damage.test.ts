@@ -156,12 +156,12 @@ for (const [upMs, expected] of [
   test(`judges six crashes that were ${upMs} ms apart by the time since the guest's own turn`, async () => {
     const { harness, events, turn, inside } = await createGuestWithBaseline();
     const done = { type: 'node.done', packages: 0, rebooted: false, left: [] } as const;
-    await harness.record({ ...done, node: 'pve2' });
+    await harness.record({ ...done, machine: 'pve2' });
     await harness.advance(2 * 3_600_000);
     await harness.record(...events);
     startCrashLoop(harness.world, inside, { name: 'web.service', upMs, times: 6 });
     await harness.advance(65 * 60_000);
-    await harness.record({ ...done, node: 'pve3' });
+    await harness.record({ ...done, machine: 'pve3' });
     assert.equal((await harness.drive(listLateFailures(turn.step, harness.context)))?.join(), expected);
   });
 

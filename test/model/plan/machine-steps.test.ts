@@ -8,7 +8,7 @@ import { packageUpgradeStepNames } from '../../../src/model/packages/package-man
 import { findStoredStepDefinition, type MachineStepDefinition, type StepRole } from '../../../src/model/plan/machine-steps.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../src/model/plan/step.ts';
 
-const step: MachineStep = { id: 'machines/nas/restart', kind: 'machines:restart', node: 'nas', why: '', awaited: '' };
+const step: MachineStep = { id: 'machines/nas/restart', kind: 'machines:restart', machine: 'nas', why: '', awaited: '' };
 
 test('a misspelt step does not compile', () => {
   // @ts-expect-error The name is misspelt.

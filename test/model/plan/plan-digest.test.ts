@@ -34,11 +34,11 @@ const devicePlan = (device: Partial<NetworkDeviceRef>, more: Partial<MachinePlan
     ...buildMachineStep('unifi:restart'),
     device: { controller: 'network', mac: '74:ac:b9:00:00:02', model: 'U7PG2', ...device },
   };
-  return buildTestMachinePlan({ node: 'attic', steps: [step], ...more });
+  return buildTestMachinePlan({ machine: 'attic', steps: [step], ...more });
 };
 const exporterPlan = (flags: ExporterRef['flags']): MachinePlan => {
   const step = { ...buildMachineStep('exporters:settings'), exporter: { kind: 'node', on: 'nas', name: 'nas', flags } } as const;
-  return buildTestMachinePlan({ node: 'exporter', steps: [step] });
+  return buildTestMachinePlan({ machine: 'exporter', steps: [step] });
 };
 
 const fullPlan = buildTestPlan({
@@ -57,11 +57,11 @@ const fullPlan = buildTestPlan({
       steps: [buildMachineStep('guests:upgrade'), buildMachineStep('guests:restart')],
       set: buildPackageSet({ removals: ['libold2'] }),
     }),
-    buildTestMachinePlan({ node: 'web', steps: [buildMachineStep('certificates:issue')], plannedWork: ['a new certificate'] }),
+    buildTestMachinePlan({ machine: 'web', steps: [buildMachineStep('certificates:issue')], plannedWork: ['a new certificate'] }),
     devicePlan({ version: '7.2', installedVersion: '7.1' }),
-    devicePlan({ version: '7.2' }, { node: 'cellar' }),
-    devicePlan({ isAway: true }, { node: 'garden' }),
-    devicePlan({}, { node: 'hall' }),
+    devicePlan({ version: '7.2' }, { machine: 'cellar' }),
+    devicePlan({ isAway: true }, { machine: 'garden' }),
+    devicePlan({}, { machine: 'hall' }),
     exporterPlan({ 'web.listen-address': ':9100', 'collector.textfile.directory': '/var/lib/metrics' }),
   ],
   skippedMachines: [{ subject: 'pve3', why: 'it does not answer' }],
@@ -149,7 +149,7 @@ const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'the d
   ['a shutdown instead of a migration', variant({ guests: [{ ...db, method: 'shutdown' }] }), 'what is approved'],
   ['one byte of memory', variant({ guests: [{ ...db, memoryBytes: 8 * GiB + 1 }] }), 'the digest only'],
   ['another node', variant({ node: 'pve1' }), 'what is approved'],
-  ['another guest', variant({}, { node: 'ct 202 (mail)' }), 'what is approved'],
+  ['another guest', variant({}, { machine: 'ct 202 (mail)' }), 'what is approved'],
   ['a machine that is no longer skipped', variant({}, {}, { skippedMachines: [] }), 'the digest only'],
 ];
 for (const [change, plan, result] of variants)
@@ -163,7 +163,7 @@ const withReboot = (step: { by?: 'soft' | 'quick'; expectedKernel?: string }, re
   buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('reboot', step)], rebootReasons: [reason] })] });
 const firmware = withMachine(devicePlan({ version: '7.2', installedVersion: '7.1' }));
 const certificate = (kind: 'issue' | 'prove', gets: string) =>
-  withMachine(buildTestMachinePlan({ node: 'web', steps: [buildMachineStep(`certificates:${kind}`)], plannedWork: [gets] }));
+  withMachine(buildTestMachinePlan({ machine: 'web', steps: [buildMachineStep(`certificates:${kind}`)], plannedWork: [gets] }));
 
 const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothing' | 'the digest only' | 'what is approved'][] = [
   ['the wording of a reboot reason', withReboot({}), withReboot({}, 'libc6 was upgraded'), 'nothing'],
@@ -200,7 +200,7 @@ test('gives the unrounded form of a difference for the JSON output', () => {
 });
 
 const withNasStep = (step: MachineStep) =>
-  buildTestPlan({ nodePlans: [], machines: [{ stage: 'machines', node: 'nas', plannedWork: [], steps: [step] }] });
+  buildTestPlan({ nodePlans: [], machines: [{ stage: 'machines', machine: 'nas', plannedWork: [], steps: [step] }] });
 const withDependants = (vmids: readonly number[], kind = 'machines:shut-guests') => {
   const dependants = vmids.map((vmid) => ({ kind: 'qemu', vmid, title: `vm ${vmid} (db)` }) as const);
   return withNasStep({ ...buildMachineStep(kind), dependants });

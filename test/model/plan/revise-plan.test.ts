@@ -85,7 +85,7 @@ test('adding hooks replaces their commands and keeps their machines', () => {
 });
 
 test('replaces only the machines of the given stages that the run has not begun', () => {
-  const machine = (name: string, gets: string, stage = 'guests') => buildTestMachinePlan({ node: name, plannedWork: [gets], stage });
+  const machine = (name: string, gets: string, stage = 'guests') => buildTestMachinePlan({ machine: name, plannedWork: [gets], stage });
   const skipped = (subject: string, why: string) => ({ subject, why });
   const plan = buildTestPlan({
     machines: [machine('begun', 'old'), machine('waiting', 'old'), machine('down', 'old'), machine('attic', 'old', 'unifi')],

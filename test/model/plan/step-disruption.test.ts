@@ -5,7 +5,7 @@ import { getStepDisruption, isDisruptiveStep, isGatedStep } from '../../../src/m
 import type { Step } from '../../../src/model/plan/step.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 
-const createStep = (kind: string, more: object = {}) => ({ id: kind, kind, node: 'nas', why: '', ...more }) as Step;
+const createStep = (kind: string, more: object = {}) => ({ id: kind, kind, machine: 'nas', why: '', ...more }) as Step;
 const inStage = (...names: readonly string[]) => names.map((name) => `machines:${name}`);
 
 const harmlessNodeKinds = ['refresh', 'fetch', 'balancer-off', 'balancer-on', 'clean-up', 'reject', 'pin-kernel', 'unpin-kernel'];

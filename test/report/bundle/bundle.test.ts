@@ -103,7 +103,7 @@ test('redacts a name or user-written text that is quoted or split across lines',
   const elsewhere = '/srv/leave-alone says: not before "Bo" has said so';
   const reported: readonly TimedEvent[] = [
     ...untilPaused,
-    [1521, { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: [why] }],
+    [1521, { type: 'node.done', machine: 'pve2', packages: 0, rebooted: false, left: [why] }],
     [1522, { type: 'warned', subject: 'pve1', headline: 'it is held', advice: elsewhere }],
   ];
   const broken = [why, elsewhere, 'moved: vm 101 (db)'].map((text) => text.replaceAll(' ', '\n        ')).join('\n');

@@ -65,7 +65,7 @@ async function largeReport(): Promise<RunReport> {
     );
   return {
     ...report,
-    nodes: again(report.nodes, 16, (node, index) => ({ ...node, node: `pve${index + 1}` })),
+    nodes: again(report.nodes, 16, (node, index) => ({ ...node, machine: `pve${index + 1}` })),
     guests: again(report.guests, 300, (guest, index) => ({ ...guest, vmid: 100 + index, title: `vm ${100 + index} (web${index})` })),
     temporaryChanges: again(report.temporaryChanges, 300, (temporaryChange) => temporaryChange),
     findings: again(report.findings, 100, (finding, index) => ({ ...finding, subject: `pve${(index % 16) + 1}` })),

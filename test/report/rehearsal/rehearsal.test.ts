@@ -26,8 +26,8 @@ const rehearsed: RehearsalResult = {
   ],
   margins: [margin],
   turns: [
-    { node: 'pve2', beganMs: 17_000, tookMs: 290_000 },
-    { node: 'pve3', beganMs: 307_000, tookMs: 40_000 },
+    { machine: 'pve2', beganMs: 17_000, tookMs: 290_000 },
+    { machine: 'pve3', beganMs: 307_000, tookMs: 40_000 },
   ],
   broken: [],
   notInjected: [],

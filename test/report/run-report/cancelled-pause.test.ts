@@ -4,7 +4,7 @@ import { replayJournalEntries } from '../../../src/engine/journal/run-state-redu
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { buildRunTimeSpans } from '../../../src/report/run-report/time-spans.ts';
 
-const step = { id: 'put-back/pve2/return', kind: 'return', node: 'pve2', why: '' } as const;
+const step = { id: 'put-back/pve2/return', kind: 'return', machine: 'pve2', why: '' } as const;
 const revertAt = (atMs: number): readonly (readonly [number, RunEvent])[] => [
   [atMs, { type: 'steps.planned', wave: 'put-back', steps: [step] }],
   [atMs, { type: 'step.started', step: step.id, why: '', remembered: {} }],

@@ -28,8 +28,8 @@ const state = entries.reduce<RunState | undefined>((before, entry) => applyJourn
 assert.ok(state);
 
 test('does not count waiting for its node in the duration of a guest', () => {
-  const row = buildMachineStatusRows(state).find(({ node }) => node === 'ct 110 (dns1)');
-  assert.equal(state.plan?.machines?.find(({ node }) => node === 'ct 110 (dns1)')?.beforeNodes, true);
+  const row = buildMachineStatusRows(state).find(({ machine }) => machine === 'ct 110 (dns1)');
+  assert.equal(state.plan?.machines?.find(({ machine }) => machine === 'ct 110 (dns1)')?.beforeNodes, true);
   assert.ok((row?.done?.atMs ?? 0) - (row?.beganAtMs ?? 0) > 5 * 60_000);
   assert.ok((row?.tookMs ?? Infinity) < 2 * 60_000, `${row?.tookMs}`);
 });

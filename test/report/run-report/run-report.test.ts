@@ -28,7 +28,7 @@ test('the time shares add up to the whole run', () => {
 
 test('lists skipped work with the reason', () => {
   const { nodes, skippedMachines } = report(untilFinished);
-  assert.deepEqual(nodes.find((node) => node.node === 'pve1')?.left, ['a reboot is due and was left, because reboot is set to never']);
+  assert.deepEqual(nodes.find((node) => node.machine === 'pve1')?.left, ['a reboot is due and was left, because reboot is set to never']);
   assert.deepEqual(skippedMachines, [{ subject: 'pve3', why: 'nothing pending, no reboot due', upToDate: true }]);
 });
 
@@ -77,7 +77,7 @@ test('does not report a guest planned for shutdown as a migration', () => {
 test('records the duration of changes undone during a pause', () => {
   const putBack: readonly TimedEvent[] = [
     ...untilPaused,
-    [1521, { type: 'steps.planned', wave: 'put-back', steps: [{ id: 'put-back/pve2/return', kind: 'return', node: 'pve2', why: '' }] }],
+    [1521, { type: 'steps.planned', wave: 'put-back', steps: [{ id: 'put-back/pve2/return', kind: 'return', machine: 'pve2', why: '' }] }],
     [1522, { type: 'step.started', step: 'put-back/pve2/return', why: 'return what we borrowed', remembered: {} }],
     [1532, { type: 'step.done', step: 'put-back/pve2/return', how: 'ran', tookMs: 10_000 }],
   ];
@@ -98,12 +98,12 @@ test('marks the packages of a node held before its upgrade as untouched', () => 
 test('does not count a skipped node as done, and gives the reason once', () => {
   const reported: readonly TimedEvent[] = [
     ...untilReboot.slice(0, 2),
-    [5, { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: ['held by /etc/proxroll/hold'] }],
-    [6, { type: 'node.done', node: 'pve1', packages: 0, rebooted: false, left: ['nothing pending, no reboot due'], upToDate: true }],
+    [5, { type: 'node.done', machine: 'pve2', packages: 0, rebooted: false, left: ['held by /etc/proxroll/hold'] }],
+    [6, { type: 'node.done', machine: 'pve1', packages: 0, rebooted: false, left: ['nothing pending, no reboot due'], upToDate: true }],
     [7, { type: 'run.finished', patched: [], left: [] }],
   ];
   assert.deepEqual(
-    report(reported).nodes.map(({ node, status }) => [node, status]),
+    report(reported).nodes.map(({ machine, status }) => [machine, status]),
     [
       ['pve2', 'left'],
       ['pve1', 'done'],
@@ -394,7 +394,7 @@ test('does not report a reboot that was called off after its OSDs had stopped', 
 });
 
 test('shows what a cancelled run has left unfinished in the report, the status and the notification', () => {
-  const unfinished = [{ node: 'pve2', left: ['its reboot was not completed'] }];
+  const unfinished = [{ machine: 'pve2', left: ['its reboot was not completed'] }];
   const events: readonly TimedEvent[] = [...untilReboot, [400, { type: 'run.abandoned', outstanding: [], unfinished }]];
   const state = toRunState(events);
   const entry = toJournalEntries(events).at(-1);
@@ -402,6 +402,6 @@ test('shows what a cancelled run has left unfinished in the report, the status a
   const facts = JSON.stringify(buildJournalEventNotification(entry, state)?.facts);
   for (const text of [formatRunReport(report(events), wide), formatRunStatus(state, state.lastAtMs, wide), facts])
     assert.match(text, /pve2.*stopped at reboot.*its reboot was not completed/);
-  assert.deepEqual(report(events).nodes.find(({ node }) => node === 'pve2')?.left, ['its reboot was not completed']);
+  assert.deepEqual(report(events).nodes.find(({ machine }) => machine === 'pve2')?.left, ['its reboot was not completed']);
   assert.deepEqual((buildRunStatusJson(state) as { readonly unfinished?: unknown }).unfinished, unfinished);
 });

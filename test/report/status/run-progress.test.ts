@@ -19,8 +19,8 @@ const pausedOnRequest: TimedEvent = [
 
 test('estimates the plan and the run alike, although a long step of a guest has never been measured', () => {
   const node = 'ct 200 (web)';
-  const upgrade = { id: `guests/${node}/upgrade`, kind: 'guests:upgrade', node, why: '', awaited: 'apt', usuallyS: 120 } as const;
-  const guest: MachinePlan = { stage: 'guests', node, steps: [upgrade], plannedWork: ['1 package'] };
+  const upgrade = { id: `guests/${node}/upgrade`, kind: 'guests:upgrade', machine: node, why: '', awaited: 'apt', usuallyS: 120 } as const;
+  const guest: MachinePlan = { stage: 'guests', machine: node, steps: [upgrade], plannedWork: ['1 package'] };
   const state = toRunState(planned({ nodePlans: [], machines: [guest] }));
   assert.equal(estimateMachineEndTimes(state, buildMachineStatusRows(state), at(10)).get(node)?.p50, at(130));
   // The plan also has 80 seconds for refreshing and downloading.

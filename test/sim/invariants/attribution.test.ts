@@ -241,7 +241,7 @@ test('invariant 9 counts the deadline of a run from its own beginning', () => {
 });
 
 test('invariant 12 expects a report of the outages on the nodes that this run has patched', () => {
-  const patches: Entry = { journal: { type: 'node.done', node: 'pve1', packages: 1, rebooted: false, left: [] } };
+  const patches: Entry = { journal: { type: 'node.done', machine: 'pve1', packages: 1, rebooted: false, left: [] } };
   const fails: Entry = { type: 'node.down', node: 'pve1', how: 'power' };
   const end: readonly Entry[] = [beginsTurn('before:pve2'), { journal: { type: 'run.finished', patched: [], left: [] } }];
   assert.equal(judge(12, buildHistory({}, [{ journal: runBegins }, patches, ...restarts, fails, ...end])), undefined);
@@ -483,7 +483,7 @@ for (const number of [38, 46])
   });
 
 const endsTurn = (node: string, more: Partial<RunEventPayload<'node.done'>> = {}): Entry => ({
-  journal: { type: 'node.done', node, packages: 1, rebooted: false, left: [], ...more },
+  journal: { type: 'node.done', machine: node, packages: 1, rebooted: false, left: [], ...more },
 });
 const finishes = (more: Partial<RunEventPayload<'run.finished'>> = {}): Entry => ({
   journal: { type: 'run.finished', patched: [], left: [], ...more },

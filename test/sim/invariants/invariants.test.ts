@@ -34,7 +34,7 @@ const finished: JournalEvent = { type: 'run.finished', patched: ['pve1'], left: 
 const planned = (kind: 'upgrade'): JournalEvent => ({
   type: 'steps.planned',
   wave: 'before:pve1',
-  steps: [{ id: `pve/pve1/${kind}`, kind, node: 'pve1', why: '', set: { changes: [], removals: [], keptBack: [] } }],
+  steps: [{ id: `pve/pve1/${kind}`, kind, machine: 'pve1', why: '', set: { changes: [], removals: [], keptBack: [] } }],
 });
 const paused: JournalEvent = { type: 'run.paused', code: 'upgrade.deadline', headline: 'too slow', evidence: '', advice: 'resume' };
 const began: JournalEvent = { type: 'run.began', run: 'r', node: 'pve1', bootId: 'b', version: '0', cluster: 'prod', only: [] };
@@ -95,7 +95,7 @@ const planted: readonly Planted[] = [
   {
     bug: 'calling a node rebooted that never went down',
     invariant: 5,
-    journal: [...output, { type: 'node.done', node: 'pve1', packages: 0, rebooted: true, left: [] }],
+    journal: [...output, { type: 'node.done', machine: 'pve1', packages: 0, rebooted: true, left: [] }],
   },
   { bug: 'rebooting twice', invariant: 6, events: [reboot('pve1'), { type: 'node.rejoined', node: 'pve1' }, reboot('pve1')] },
   { bug: 'leaving a node in maintenance', invariant: 7, world: ({ world }) => (world.ha.node('pve2').requested = true) },

@@ -241,8 +241,8 @@ for (const [what, world, keys] of runs)
     assert.equal(copy.end.kind, original.end.kind);
     assert.deepEqual(copy.broken, []);
     assert.deepEqual(
-      copy.turns.map((turn) => turn.node),
-      original.turns.map((turn) => turn.node),
+      copy.turns.map((turn) => turn.machine),
+      original.turns.map((turn) => turn.machine),
     );
     assert.deepEqual(
       copy.margins.map((margin) => margin.votes),

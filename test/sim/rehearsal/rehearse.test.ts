@@ -271,7 +271,7 @@ test('plans the same exporters in the copy as in the real cluster', async () => 
     },
   );
   const exporters = (plan: typeof setup.plan): readonly string[] =>
-    (plan.machines ?? []).map(({ node }) => node).filter((node) => node.includes('exporter'));
+    (plan.machines ?? []).map(({ machine }) => machine).filter((node) => node.includes('exporter'));
   assert.deepEqual(exporters(setup.real?.plan ?? setup.plan), ['node exporter on nas', 'node exporter on media']);
   // The copy cannot reproduce listen addresses, so only the planned exporters are compared.
   assert.deepEqual(exporters(setup.plan), ['node exporter on nas', 'node exporter on media']);

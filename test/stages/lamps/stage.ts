@@ -15,15 +15,15 @@ function throwIf(lamp: string, bulb: string): void {
 const replace: MachineStepHandler = {
   traits: { deadlineKeys: ['maintenance'], attempts: 'other', awaited: 'the lamp to light', usuallyS: 10, work: 'installing packages' },
   pollMs: 1000,
-  run: ({ node }) => {
-    throwIf(node, 'odd in its turn');
-    if (bulbs.get(node) === 'old') bulbs.set(node, 'new');
+  run: ({ machine }) => {
+    throwIf(machine, 'odd in its turn');
+    if (bulbs.get(machine) === 'old') bulbs.set(machine, 'new');
     return Promise.resolve();
   },
-  probe: ({ node }) => Promise.resolve(bulbs.get(node) === 'new' ? { yes: true } : { yes: false, evidence: 'it is dark' }),
-  onTimeout: ({ node }, evidence) => ({
+  probe: ({ machine }) => Promise.resolve(bulbs.get(machine) === 'new' ? { yes: true } : { yes: false, evidence: 'it is dark' }),
+  onTimeout: ({ machine }, evidence) => ({
     code: 'upgrade.deadline',
-    reason: { headline: `${node} does not light`, evidence, advice: `look at ${node}` },
+    reason: { headline: `${machine} does not light`, evidence, advice: `look at ${machine}` },
   }),
 };
 
@@ -43,7 +43,7 @@ export const lamps: MachinePatchStage = {
         throwIf(lamp, 'odd at a look');
         return {
           stage: 'lamps',
-          node: lamp,
+          machine: lamp,
           steps: [createMachineStep(stageName, lamp, stepName, replace, 'its bulb is old')],
           plannedWork: ['a new bulb'],
         };
@@ -54,8 +54,8 @@ export const lamps: MachinePatchStage = {
     return { machines, skippedMachines };
   },
   listConfiguredMachines: () => [...bulbs.keys()],
-  undo: ({ node }) => {
-    throwIf(node, 'odd afterwards');
+  undo: ({ machine }) => {
+    throwIf(machine, 'odd afterwards');
     return undefined;
   },
 };

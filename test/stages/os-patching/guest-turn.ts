@@ -68,7 +68,7 @@ ${yaml}`);
   async recordSave(): Promise<void> {
     const { run, lastAtMs: atMs } = this.harness.context.state();
     const copy = { run, atMs, name: `${snapshotName}-saved`, state: 'kept', retention: { reason: 'saved-state' } } as const;
-    await this.harness.record({ type: 'copy.checked', subject: this.buildStep('save-state').node, copy });
+    await this.harness.record({ type: 'copy.checked', subject: this.buildStep('save-state').machine, copy });
   }
 
   /** Journals the start of the step, unless it has started, and makes one attempt. */

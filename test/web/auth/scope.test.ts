@@ -8,9 +8,9 @@ import { began, plan, toRunState, track, untilPaused } from '../../report/run-fi
 
 const machine = (...steps: readonly Partial<MachineStep>[]): MachinePlan => ({
   stage: 'guests',
-  node: 'a machine',
+  machine: 'a machine',
   plannedWork: [],
-  steps: steps.map((more) => ({ id: 'id', node: 'a machine', why: '', kind: 'guests:upgrade', awaited: '', ...more })),
+  steps: steps.map((more) => ({ id: 'id', machine: 'a machine', why: '', kind: 'guests:upgrade', awaited: '', ...more })),
 });
 const move = (vmid: number) => ({ vmid, title: '', from: 'pve3', to: 'pve1', bytes: 0 });
 const empty: Plan = { takenAtMs: 0, nodePlans: [], skippedMachines: [] };

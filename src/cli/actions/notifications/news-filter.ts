@@ -234,8 +234,8 @@ function hasOtherWarning(message: NotificationMessage, upcoming: UpcomingRun): b
 
 /** A version that has broken another machine is news, because the owner may want to reject it before the run. */
 function listSuspectKeys({ machines = [] }: Plan): readonly string[] {
-  return machines.flatMap(({ node, suspects = [] }) =>
-    suspects.flatMap(({ name, to, brokenMachines }) => (brokenMachines.includes(node) ? [] : `suspect/${name}=${to}`)),
+  return machines.flatMap(({ machine, suspects = [] }) =>
+    suspects.flatMap(({ name, to, brokenMachines }) => (brokenMachines.includes(machine) ? [] : `suspect/${name}=${to}`)),
   );
 }
 
@@ -329,10 +329,10 @@ function listRemarkAlerts(
 function hasNoNewWork({ nodePlans, machines = [] }: Plan, { problems, rolledBack }: MachineConditions): boolean {
   return (
     nodePlans.length === 0 &&
-    machines.every(({ node, steps, set }) => {
+    machines.every(({ machine: title, steps, set }) => {
       const isRetry =
-        !rolledBack.includes(node) &&
-        problems.some(({ machine, kind }) => machine === node && (kind === 'failure' || kind === 'unpatched'));
+        !rolledBack.includes(title) &&
+        problems.some(({ machine, kind }) => machine === title && (kind === 'failure' || kind === 'unpatched'));
       const has = (kind: StepName): boolean => steps.some((step) => isStepOfKind(step, kind));
       return isRetry || (has('update-app') && !has('restart') && (set?.changes.length ?? 0) === 0);
     })
@@ -342,8 +342,8 @@ function hasNoNewWork({ nodePlans, machines = [] }: Plan, { problems, rolledBack
 function hasChangedMachine(state: RunState): boolean {
   return state.nodesDone.some((turn) => {
     if (turn.packages + (turn.restartedCephDaemons ?? 0) > 0 || turn.rebooted) return true;
-    if (turn.stage === undefined) return findNodeLimit(state, turn.node) === undefined || hasMovedGuest(state);
-    if (turn.ranUpdateCommand === true) return !hasUpdateCommandChangedNothing(turn.node, state);
+    if (turn.stage === undefined) return findNodeLimit(state, turn.machine) === undefined || hasMovedGuest(state);
+    if (turn.ranUpdateCommand === true) return !hasUpdateCommandChangedNothing(turn.machine, state);
     return !hasTurnFailed(turn) && turn.left.length === 0;
   });
 }

@@ -39,7 +39,7 @@ export async function addNextAttemptAfterRun(
   runtime: Runtime | undefined,
 ): Promise<NotificationMessage> {
   if (state.postponed !== undefined || findEarliestRetryMs(state) === 0) return addNextAttempt(message, runtime);
-  const [failed] = state.nodesDone.flatMap(({ node }) => findFailedDrain(node, state) ?? []);
+  const [failed] = state.nodesDone.flatMap(({ machine }) => findFailedDrain(machine, state) ?? []);
   return failed === undefined ? message : addNextAttempt(message, runtime, getDrainRetryMs(failed));
 }
 

@@ -36,7 +36,7 @@ export function defineCertificateStep<R extends StepCrashRecoveryData>(
   { remember, run, satisfied }: CertificateStepDefinition<R>,
 ): MachineStepHandler {
   const createFailure = (step: MachineStep, evidence: string, advice: RichText): PauseError => {
-    return new PauseError('certificate.failed', { headline: `${step.node} ${what}`, evidence, advice });
+    return new PauseError('certificate.failed', { headline: `${step.machine} ${what}`, evidence, advice });
   };
   const withTarget = async <T>(step: MachineStep, context: RunContext, action: (input: CertificateStepInput) => Promise<T>): Promise<T> => {
     const name = step.certificate ?? '';

@@ -142,7 +142,7 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
         return { yes: false, evidence: mismatches.join('; '), again: true };
       await context.record({
         type: 'warned',
-        subject: step.node,
+        subject: step.machine,
         headline: 'the certificate is installed, but no server uses it yet',
         advice:
           target.needsCaCertificate === true

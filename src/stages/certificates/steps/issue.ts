@@ -77,14 +77,14 @@ export const issueCertificateHandler = defineCertificateStep(
       if (expiringIssuer !== undefined)
         await context.record({
           type: 'warned',
-          subject: step.node,
+          subject: step.machine,
           headline: `the issuer ${expiringIssuer.subject} expires on ${formatIsoDay(expiringIssuer.validUntilMs)}, after which clients will reject this certificate`,
           advice: 'create a new CA before that date and install it on your clients',
         });
       if (leaf.validUntilMs - nowMs < minLifetimeMs)
         await context.record({
           type: 'warned',
-          subject: step.node,
+          subject: step.machine,
           headline: `the CA issued a certificate that is valid for only ${formatCertificateTimeLeft(leaf.validUntilMs - nowMs)}`,
           advice: "raise the CA's maximum lifetime (step-ca: maxTLSCertDuration), or run proxroll more often",
         });

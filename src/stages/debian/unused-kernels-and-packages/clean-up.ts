@@ -49,13 +49,13 @@ interface CleanUpSelection {
 type CleanUpMode = Config['clean_up'];
 type CleanUpHostKind = 'node' | 'machine';
 
-export const createPackageCleanUpHandler = <S extends { readonly node: string; readonly kernelBefore?: string }>(
+export const createPackageCleanUpHandler = <S extends { readonly machine: string; readonly kernelBefore?: string }>(
   hostKind: CleanUpHostKind,
   getMode: (step: S, context: RunContext) => CleanUpMode,
   listWaysBack: (step: S, context: RunContext) => readonly string[] = () => [],
 ): StepHandler<S, CleanUpSelection> => ({
   remember: async (step, context) => {
-    const shell = getHostShell(context, step.node);
+    const shell = getHostShell(context, step.machine);
     const what = getMode(step, context);
     const unneeded =
       what === 'none' || what === 'autoclean'
@@ -69,35 +69,35 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
     return { ...unneeded, keeps: [...unneeded.keeps, ...unwanted] };
   },
   run: async (step, { removes }, context) => {
-    const { node } = step;
-    const shell = getHostShell(context, node);
+    const { machine } = step;
+    const shell = getHostShell(context, machine);
     const unit = packageCleanupUnitName(context.state().run);
     if ((await readSystemdJobState(shell, unit)).kind === 'working') return;
-    if (getMode(step, context).startsWith('auto')) await cleanAptCache(node, context);
+    if (getMode(step, context).startsWith('auto')) await cleanAptCache(machine, context);
     if (removes.length > 0) await startSystemdJob(shell, unit, aptRemoveArgv(removes));
   },
-  probe: async ({ node }, { removes, keeps }, context) => {
-    const shell = getHostShell(context, node);
+  probe: async ({ machine }, { removes, keeps }, context) => {
+    const shell = getHostShell(context, machine);
     const unit = packageCleanupUnitName(context.state().run);
     const state = await readSystemdJobState(shell, unit);
     switch (state.kind) {
       case 'working':
-        return { yes: false, evidence: `${unit} is still running on ${node}` };
+        return { yes: false, evidence: `${unit} is still running on ${machine}` };
       case 'failed': {
         const isDone = await tolerateAptHookFailure(
-          node,
+          machine,
           state.log,
           (installed) => removes.every((name) => installed[stripArchitecture(name)] === undefined),
           context,
         );
         await removeSystemdJob(shell, unit, 'failed');
-        if (isDone) return verifyPackagesRemoved(node, removes, keeps, hostKind, context);
-        if (state.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', node, state.failure.by);
-        throw buildCleanUpPause(node, state.cause, hostKind);
+        if (isDone) return verifyPackagesRemoved(machine, removes, keeps, hostKind, context);
+        if (state.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', machine, state.failure.by);
+        throw buildCleanUpPause(machine, state.cause, hostKind);
       }
       case 'succeeded':
       case 'absent': {
-        const found = await verifyPackagesRemoved(node, removes, keeps, hostKind, context);
+        const found = await verifyPackagesRemoved(machine, removes, keeps, hostKind, context);
         if (state.kind === 'succeeded') await removeSystemdJob(shell, unit, 'succeeded');
         return found;
       }
@@ -105,7 +105,7 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
         return state satisfies never;
     }
   },
-  onTimeout: ({ node }, evidence) => buildCleanUpPause(node, evidence, hostKind),
+  onTimeout: ({ machine }, evidence) => buildCleanUpPause(machine, evidence, hostKind),
 });
 
 async function selectUnneededPackages(

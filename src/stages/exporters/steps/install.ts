@@ -46,16 +46,16 @@ export const refreshExporterPackageListsHandler: MachineStepHandler = {
     ),
   probe: async (step, memo, context) => {
     const { id } = await resolveExporterHostShell(step, context);
-    return refreshListsHandler.probe({ node: id.on }, memo, context);
+    return refreshListsHandler.probe({ machine: id.on }, memo, context);
   },
-  onTimeout: (step, evidence, advice) => refreshListsHandler.onTimeout({ node: step.exporter?.on ?? step.node }, evidence, advice),
+  onTimeout: (step, evidence, advice) => refreshListsHandler.onTimeout({ machine: step.exporter?.on ?? step.machine }, evidence, advice),
 };
 
 export const installExporterHandler: MachineStepHandler = {
   traits: { ...propertiesByStepKind.upgrade, awaited: 'apt-get install to finish', usuallyS: 20 },
   remember: async (step, context) => {
     const { hostShell, id } = await assertExporterPortFree(step, context);
-    const { hold_paths = context.runtime.config.hold_paths } = getPlannedSettings({ ...step, node: id.on }, context);
+    const { hold_paths = context.runtime.config.hold_paths } = getPlannedSettings({ ...step, machine: id.on }, context);
     const { audit, hold } = await runQueries(hostShell, { audit: dpkgAuditQuery, hold: holdFilesQuery(hold_paths) });
     assertMachineNotOnHold(id.on, hold, context);
     return { whole: audit.known && audit.value === '' };
@@ -146,7 +146,7 @@ export async function assertExporterPortFree(step: MachineStep, context: RunCont
   const conflict = findExporterPortConflict(exporter.id, exporter.state);
   if (conflict === undefined) return exporter;
   throw new PauseError('check.blocked', {
-    headline: `the port for ${step.node} is already in use`,
+    headline: `the port for ${step.machine} is already in use`,
     evidence: `it is used by ${conflict}`,
     advice: formatExporterPortConflictHint(exporter.id.kind),
   });

@@ -19,7 +19,7 @@ export async function resolveExporterHostShell(step: MachineStep, context: RunCo
   const { exporter: id } = step;
   if (id === undefined) throw new Error(`step ${step.id} has no exporter`);
   const isNode = context.getClusterState().nodes.some(({ name }) => name === id.on);
-  if (!isNode) await refreshMachineConnectionTarget({ ...step, node: id.on }, context);
+  if (!isNode) await refreshMachineConnectionTarget({ ...step, machine: id.on }, context);
   return { hostShell: getHostShell(context, id.on), id };
 }
 

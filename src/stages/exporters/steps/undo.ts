@@ -37,7 +37,7 @@ export function planExporterUndo(
   return {
     steps: [
       {
-        ...createMachineStep('exporters', step.node, stepWord, handlers[stepWord], why),
+        ...createMachineStep('exporters', step.machine, stepWord, handlers[stepWord], why),
         exporter,
         ...(guest === undefined ? {} : { guest }),
       },
@@ -48,7 +48,7 @@ export function planExporterUndo(
   };
 }
 
-function getPreviousSettings(step: Pick<MachineStep, 'kind' | 'node'>, context: RunContext): PreviousExporterSettings | undefined {
+function getPreviousSettings(step: Pick<MachineStep, 'kind' | 'machine'>, context: RunContext): PreviousExporterSettings | undefined {
   return getStepRecoveryData(context.state(), getSiblingStepId(step, 'settings')) as PreviousExporterSettings | undefined;
 }
 
@@ -77,7 +77,7 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
   },
   onTimeout: (step, evidence) => {
     const { code, reason } = describeExporterTimeout(step, evidence);
-    return { code, reason: { ...reason, headline: `the previous settings of ${step.node} could not be restored` } };
+    return { code, reason: { ...reason, headline: `the previous settings of ${step.machine} could not be restored` } };
   },
 };
 

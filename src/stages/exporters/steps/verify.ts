@@ -60,7 +60,7 @@ export const verifyExporterHandler: MachineStepHandler = {
     // Waiting is pointless for a service in the `failed` state, because systemd will not restart it.
     if (state.service.status !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, evidence: problem };
     throw new PauseError('rejoin.deadline', {
-      headline: `${step.node} is not working`,
+      headline: `${step.machine} is not working`,
       evidence: `${problem}${await readLastLogLine(hostShell, id, state)}`,
       advice: rich`on ${id.on}: ${cmd`journalctl -u ${getExporterPackageName(id.kind)}`}`,
     });
@@ -68,12 +68,12 @@ export const verifyExporterHandler: MachineStepHandler = {
   onTimeout: describeExporterTimeout,
 };
 
-export function describeExporterTimeout({ node, exporter }: MachineStep, evidence: string): ReturnType<MachineStepHandler['onTimeout']> {
+export function describeExporterTimeout({ machine, exporter }: MachineStep, evidence: string): ReturnType<MachineStepHandler['onTimeout']> {
   const advice =
     exporter === undefined
       ? 'check the exporter service'
       : rich`on ${exporter.on}: ${cmd`systemctl status ${getExporterPackageName(exporter.kind)}`}`;
-  return { code: 'rejoin.deadline', reason: { headline: `${node} is not working`, evidence, advice } };
+  return { code: 'rejoin.deadline', reason: { headline: `${machine} is not working`, evidence, advice } };
 }
 
 /** Matches systemd's own log lines, which never say why the program failed. */
@@ -130,14 +130,14 @@ export const verifyPrometheusScrapeHandler: MachineStepHandler = {
     if (scrapedSince.length === 0) return { yes: false, evidence: 'Prometheus has not scraped the exporter since the change' };
     if (measureUnchangedMs(step, 'down', context) < giveUpAfterMs) return { yes: false, evidence: problem.why };
     throw new PauseError('rejoin.deadline', {
-      headline: `${step.node} is not reachable from Prometheus`,
+      headline: `${step.machine} is not reachable from Prometheus`,
       evidence: problem.why,
       advice: problem.remedy ?? '',
     });
   },
   onTimeout: (step, evidence) => {
     const { reason } = describeExporterTimeout(step, evidence);
-    return { code: 'host.silent', reason: { ...reason, headline: `could not confirm that Prometheus scrapes ${step.node}` } };
+    return { code: 'host.silent', reason: { ...reason, headline: `could not confirm that Prometheus scrapes ${step.machine}` } };
   },
 };
 
@@ -147,11 +147,11 @@ function getEndpoint(id: ExporterWithHostShell['id'], state: ExporterState, { ru
 
 /** A problem on the Prometheus side is only a warning, because the exporter itself works. */
 async function succeedWithWarning(
-  { node }: MachineStep,
+  { machine }: MachineStep,
   headline: string,
   advice: RichText,
   context: RunContext,
 ): Promise<StepProbeResult> {
-  await context.record({ type: 'warned', subject: node, headline, advice });
+  await context.record({ type: 'warned', subject: machine, headline, advice });
   return { yes: true, detail: 'not scraped by Prometheus yet' };
 }

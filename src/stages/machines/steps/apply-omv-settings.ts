@@ -24,7 +24,7 @@ interface PendingModules {
 
 async function readPendingModules(step: MachineStep, context: RunContext): Promise<PendingModules> {
   const before = getListRecordedBeforePatching(step, 'settings', context);
-  const all = await runQuery(getHostShell(context, step.node), omvPendingModulesQuery);
+  const all = await runQuery(getHostShell(context, step.machine), omvPendingModulesQuery);
   const applicable = all.filter((module) => !omvNetworkModules.includes(module));
   // If the pending modules were not recorded before the upgrade, every module is assumed to contain an administrator's changes.
   const theirs = applicable.filter((module) => before?.includes(module) ?? true);
@@ -50,36 +50,36 @@ export const applyOmvSettingsHandler = defineMachineStep(
       const { ours } = await readPendingModules(step, context);
       if (ours.length > 0)
         await startSystemdJob(
-          getHostShell(context, step.node),
+          getHostShell(context, step.machine),
           openMediaVaultApplyUnitName(context.state().run),
           omvApplyModulesArgv(ours),
         );
     },
     probe: async (step, _memo, context) => {
-      const [hostShell, unit] = [getHostShell(context, step.node), openMediaVaultApplyUnitName(context.state().run)];
+      const [hostShell, unit] = [getHostShell(context, step.machine), openMediaVaultApplyUnitName(context.state().run)];
       const job = await readSystemdJobState(hostShell, unit);
-      if (job.kind === 'working') return buildJobStillRunningResult(unit, step.node);
+      if (job.kind === 'working') return buildJobStillRunningResult(unit, step.machine);
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
       const { ours, theirs, network } = await readPendingModules(step, context);
       if (job.kind === 'failed')
         throw new PauseError('upgrade.incomplete', {
-          headline: `the OpenMediaVault settings for ${ours.join(', ')} could not be applied on ${step.node}`,
+          headline: `the OpenMediaVault settings for ${ours.join(', ')} could not be applied on ${step.machine}`,
           evidence: job.cause,
-          advice: (retry) => rich`on ${step.node}: ${cmd`omv-salt deploy run ${posixQuoteAll(ours)}`}; then: ${retry}`,
+          advice: (retry) => rich`on ${step.machine}: ${cmd`omv-salt deploy run ${posixQuoteAll(ours)}`}; then: ${retry}`,
         });
       if (ours.length > 0)
         return { yes: false, evidence: `the OpenMediaVault settings for ${ours.join(', ')} have not been applied yet`, again: true };
       if (theirs.length > 0)
         await context.record({
           type: 'warned',
-          subject: step.node,
+          subject: step.machine,
           headline: `the OpenMediaVault settings for ${theirs.join(', ')} were not applied, because they already had pending changes before the upgrade`,
           advice: 'review and apply the pending changes in the OpenMediaVault web interface',
         });
       if (network.length > 0)
         await context.record({
           type: 'warned',
-          subject: step.node,
+          subject: step.machine,
           headline: `OpenMediaVault has pending network changes (${network.join(', ')}); they were not applied, because they could make the machine unreachable`,
           advice:
             'check that Network > Interfaces in its web interface lists every interface with its address, then apply the pending changes while you have console access',

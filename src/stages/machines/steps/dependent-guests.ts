@@ -24,7 +24,7 @@ import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 type GuestStoppedChange = Extract<TemporaryChange, { kind: 'guest-stopped' }>;
 
-async function buildShutdownGoal({ node: server, dependants = [] }: MachineStep, context: RunContext): Promise<PowerGoal> {
+async function buildShutdownGoal({ machine: server, dependants = [] }: MachineStep, context: RunContext): Promise<PowerGoal> {
   const nodesByVmid = new Map((await runQuery(getLocalShell(context), guestLocationsQuery)).map(({ vmid, node }) => [vmid, node]));
   const guests = dependants.flatMap(({ vmid, kind, title }) => {
     const node = nodesByVmid.get(vmid);
@@ -43,10 +43,10 @@ function readUnplannedDependants(step: MachineStep, context: RunContext): Promis
   return readGuestsStoredOnMachine(step, context, planned);
 }
 
-function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly GuestStoppedChange[] {
+function listStoppedGuests({ machine }: MachineStep, context: RunContext): readonly GuestStoppedChange[] {
   return context
     .state()
-    .temporaryChanges.flatMap((change) => (change.kind === 'guest-stopped' && change.onBehalfOf === node ? [change] : []));
+    .temporaryChanges.flatMap((change) => (change.kind === 'guest-stopped' && change.onBehalfOf === machine ? [change] : []));
 }
 
 export const shutDownDependentGuestsHandler = defineMachineStep(
@@ -63,7 +63,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
       ...(await readUnplannedDependants(step, context)),
     ],
     run: async (step, _memo, context) => {
-      await recordGuestHealthBaselines(step.node, listDependantFacts(step, context), context);
+      await recordGuestHealthBaselines(step.machine, listDependantFacts(step, context), context);
       await requestPowerGoal(await buildShutdownGoal(step, context), context, () => confirmStepAllowed(step, context));
     },
     probe: async (step, _memo, context) =>
@@ -72,7 +72,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         context,
         ({ guest, job }) =>
           new PauseError('check.blocked', {
-            headline: `${guest.title} did not shut down, so ${step.node} was not patched`,
+            headline: `${guest.title} did not shut down, so ${step.machine} was not patched`,
             evidence: job.cause,
             advice: (retry) => rich`shut the guest down manually on ${guest.node}; then: ${retry}`,
           }),
@@ -102,7 +102,7 @@ export const startDependentGuestsHandler = defineMachineStep(
     run: async (step, _memo, context) => {
       await revertTemporaryChanges(listStoppedGuests(step, context), context);
       const failedVmids = listStoppedGuests(step, context).map(({ vmid }) => vmid);
-      await waitForRestartedGuestsOrPause(step.node, context, [], failedVmids);
+      await waitForRestartedGuestsOrPause(step.machine, context, [], failedVmids);
     },
     probe: (step, _memo, context) => {
       const down = listStoppedGuests(step, context).map(({ title }) => title);

@@ -17,13 +17,13 @@ import { cmd, joinText, rich } from '../../../model/text/rich-text.ts';
 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
-function findOfflineChange({ node }: MachineStep, context: RunContext): OfflineChange | undefined {
-  return context.state().temporaryChanges.find((change): change is OfflineChange => change.kind === 'closed' && change.node === node);
+function findOfflineChange({ machine }: MachineStep, context: RunContext): OfflineChange | undefined {
+  return context.state().temporaryChanges.find((change): change is OfflineChange => change.kind === 'closed' && change.machine === machine);
 }
 
 async function readServices(step: MachineStep, context: RunContext) {
   return getStorageServerDriver(step, context).readServices(
-    getHostShell(context, step.node),
+    getHostShell(context, step.machine),
     findOfflineChange(step, context)?.offlineServices ?? [],
   );
 }
@@ -36,7 +36,7 @@ export const bringStorageServerOnlineHandler = defineMachineStep(
     run: async (step, _memo, context) => {
       const server = getStorageServerDriver(step, context);
       for (const service of (await readServices(step, context)).offline)
-        await runCommandOrThrow(getHostShell(context, step.node), server.bringOnline(service));
+        await runCommandOrThrow(getHostShell(context, step.machine), server.bringOnline(service));
     },
     probe: async (step, _memo, context) => {
       const { offline } = await readServices(step, context);
@@ -67,7 +67,7 @@ export const takeStorageServerOfflineHandler = defineMachineStep(
       const offlineServices = [...new Set([...(findOfflineChange(step, context)?.offlineServices ?? []), ...online])];
       const back = createMachineStep(
         getStepStageName(step),
-        step.node,
+        step.machine,
         'open',
         bringStorageServerOnlineHandler,
         'undoing a temporary change',
@@ -76,18 +76,18 @@ export const takeStorageServerOfflineHandler = defineMachineStep(
         type: 'change.made',
         change: {
           kind: 'closed',
-          node: step.node,
+          machine: step.machine,
           offlineServices,
-          text: server.describeOffline(offlineServices, step.node),
+          text: server.describeOffline(offlineServices, step.machine),
           byHand: joinText(
             offlineServices.map((service) => cmd`${posixQuoteAll(server.bringOnline(service).argv)}`),
             '; ',
           ),
-          back: { ...back, id: `put-back/${step.node}/open`, ...(step.guest === undefined ? {} : { guest: step.guest }) },
+          back: { ...back, id: `put-back/${step.machine}/open`, ...(step.guest === undefined ? {} : { guest: step.guest }) },
         },
       });
       for (const service of online)
-        await runCommandOrThrow(getHostShell(context, step.node), server.takeOffline(service, context.state().run));
+        await runCommandOrThrow(getHostShell(context, step.machine), server.takeOffline(service, context.state().run));
     },
     probe: async (step, _memo, context) => {
       const { online } = await readServices(step, context);

@@ -39,8 +39,8 @@ function getFirstIdleObservations({ perRun }: RunContext): NonNullable<PerRunSta
  * Estimates the longest time that patching the machine may take. The estimate doubles each step's usual duration, because 95 % of steps
  * finish within that time.
  */
-function estimateTurnMs({ node }: MachineStep, context: RunContext): number {
-  const { steps = [] } = context.state().plan?.machines?.find((planned) => planned.node === node) ?? {};
+function estimateTurnMs({ machine }: MachineStep, context: RunContext): number {
+  const { steps = [] } = context.state().plan?.machines?.find((planned) => planned.machine === machine) ?? {};
   return steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
 }
 
@@ -56,7 +56,10 @@ export async function listStorageServerActivities(step: MachineStep, context: Ru
 type UsageWithSchedule = StorageServerActivity & Pick<GuestBackupActivity, 'next'>;
 
 async function readUsage(step: MachineStep, context: RunContext): Promise<UsageWithSchedule> {
-  const usage = await getStorageServerDriver(step, context).readUsage(getHostShell(context, step.node), context.runtime.ports.clock.now());
+  const usage = await getStorageServerDriver(step, context).readUsage(
+    getHostShell(context, step.machine),
+    context.runtime.ports.clock.now(),
+  );
   const { running, next } = await readGuestBackupActivity(step, context);
   // The cluster's backup tasks are only a fallback, because a backup server reports the same tasks in more detail.
   return { ...usage, activities: usage.activities.length > 0 ? usage.activities : running.map((text) => ({ text })), next };
@@ -107,7 +110,7 @@ async function observeServer(step: MachineStep, context: RunContext): Promise<Id
   const idleMs = clock.elapsed() - first.atMs;
   if (idleMs < idleIntervalMs) return { state: 'unconfirmed', afterMs: idleIntervalMs - idleMs };
   const turnMs = estimateTurnMs(step, context);
-  const next = [...(await getStorageServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...usage.next]
+  const next = [...(await getStorageServerDriver(step, context).listScheduledJobs(getHostShell(context, step.machine))), ...usage.next]
     .map((job) => ({ ...job, inMs: job.atMs - clock.now() }))
     .find(({ inMs }) => inMs > 0 && inMs < turnMs);
   return next === undefined ? { state: 'idle' } : { state: 'in-use', by: `${next.what} starts in ${formatDuration(next.inMs)}` };
@@ -144,7 +147,7 @@ function waitWhileInUse(step: MachineStep, _memo: unknown, context: RunContext):
       timeoutMs: minutesToMs(config.deadlines.drain) - (ports.clock.elapsed() - beganMs),
       pollMs,
       maxPollMs: defaultMaxPollMs,
-      notice: { subject: step.node, afterMs: noticeAfterMs, cleared: 'the server is no longer in use' },
+      notice: { subject: step.machine, afterMs: noticeAfterMs, cleared: 'the server is no longer in use' },
       createStopError: () => new ProcessStoppedError(step),
       poll,
     },

@@ -78,7 +78,7 @@ async function findRecent(
 ): Promise<BackupVolume | undefined> {
   const [{ config, ports }, { nodes }] = [context.runtime, context.getClusterState()];
   const own = omitSavedStates(existing).filter((backup) => findOwningRun(backup) === context.state().run);
-  const lastTurnAtMs = (await readRecordBeforeRun(step.node, context))?.lastTurn?.atMs;
+  const lastTurnAtMs = (await readRecordBeforeRun(step.machine, context))?.lastTurn?.atMs;
   return findRecentBackup(guest, own, { nodes, takenAtMs: ports.clock.now() }, config, lastTurnAtMs);
 }
 
@@ -109,9 +109,9 @@ function findDepartureFromPlan(step: MachineStep, { guest, storages }: GuestOnNo
 }
 
 /** A backup that outlasts its window can be too old by the next one, and so would each further backup. */
-function findEndlessRepetition({ node }: MachineStep, context: RunContext): SkipReason | undefined {
+function findEndlessRepetition({ machine }: MachineStep, context: RunContext): SkipReason | undefined {
   const state = context.state();
-  const [first] = listTurnSteps(node, state);
+  const [first] = listTurnSteps(machine, state);
   const firstState = first && state.steps.get(first.id);
   if (context.runtime.config.windows.length === 0 || state.waitedForWindow !== true || firstState?.status !== 'done') return undefined;
   const timeline = readTimeline(context);

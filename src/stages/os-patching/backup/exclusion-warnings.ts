@@ -39,8 +39,8 @@ export async function listExclusionWarnings(
     findings.push({
       check: 'backups',
       severity: 'warning',
-      subject: turn.node,
-      headline: `the backup of ${turn.node} may lack files that its update changes`,
+      subject: turn.machine,
+      headline: `the backup of ${turn.machine} may lack files that its update changes`,
       evidence: evidence.join('; '),
       advice: `no action is needed for a cache or media; otherwise ${remedy}`,
     });

@@ -45,11 +45,11 @@ async function checkPileUps(
   const records = turns.length === 0 ? [] : await readMachineRecords(ports.store, cluster);
   return turns.flatMap((turn): readonly Finding[] => {
     const { why, remedy = '' } =
-      findCopyPileUp(findMachineRecord(records, turn.node)?.copies ?? [], findPlannedBackup(turn)?.storage) ?? {};
-    const headline = `${turn.node} may get no snapshot or backup, and would then not be patched`;
+      findCopyPileUp(findMachineRecord(records, turn.machine)?.copies ?? [], findPlannedBackup(turn)?.storage) ?? {};
+    const headline = `${turn.machine} may get no snapshot or backup, and would then not be patched`;
     return why === undefined
       ? []
-      : [{ check: 'backups', severity: 'warning', subject: turn.node, headline, evidence: why, advice: remedy }];
+      : [{ check: 'backups', severity: 'warning', subject: turn.machine, headline, evidence: why, advice: remedy }];
   });
 }
 

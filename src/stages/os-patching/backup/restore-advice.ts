@@ -27,16 +27,16 @@ import type { Shell } from '../../../ports/shell.ts';
 import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 
 export async function describeKeptGuestBackup(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
-  const result = judgeTurn(step.node, context.state());
+  const result = judgeTurn(step.machine, context.state());
   if (result === undefined || result === 'skipped' || result === 'failed-unchanged') return [];
-  return describeRestores(step, context, findCopyOfTurn(step.node, context.state()));
+  return describeRestores(step, context, findCopyOfTurn(step.machine, context.state()));
 }
 
 /**
  * Describes the current turn's backup and the one from before the guest's first open failure, as far as their storage still lists them.
  */
 async function describeRestores(
-  { node: title, guest: ref }: MachineStep,
+  { machine: title, guest: ref }: MachineStep,
   context: RunContext,
   current?: GuestCopy,
 ): Promise<readonly Cause[]> {

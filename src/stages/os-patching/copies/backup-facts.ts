@@ -24,12 +24,12 @@ export type CopyPurpose = 'update' | 'saved-state';
 /** Its text is for the backup before an update. A save words the obstacle itself. */
 export class BackupFailedError extends PauseError {
   constructor(
-    { node }: MachineStep,
+    { machine }: MachineStep,
     what: string,
     readonly obstacle: SkipReason,
   ) {
     super('protect.failed', {
-      headline: `the backup of ${node} ${what}, so the guest was not patched`,
+      headline: `the backup of ${machine} ${what}, so the guest was not patched`,
       evidence: obstacle.why,
       advice: (retry) => (obstacle.remedy === undefined ? retry : rich`${obstacle.remedy}; then: ${retry}`),
     });
@@ -45,7 +45,7 @@ export interface GuestOnNode {
 export async function readGuestOnNode(step: MachineStep, context: RunContext): Promise<GuestOnNode> {
   const { guests, storages } = await readGuestAndHaState(getLocalShell(context), context.runtime.ports.clock.now());
   const guest = unwrapQueryResultOrThrow(guests).find(({ vmid }) => vmid === step.guest?.vmid);
-  if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
+  if (guest === undefined) throw new UnreadableStateError(`${step.machine} is not in the list of guests`);
   return { guest, storages: unwrapQueryResultOrThrow(storages) };
 }
 

@@ -33,7 +33,7 @@ async function findCompetingTask(node: string, vmid: number | undefined, context
 }
 
 /** A rollback cannot wait long, so the saves on a node go before its other backups, in the order in which they were planned. */
-function findPendingSave({ node: title }: MachineStep, node: string, context: RunContext): string | undefined {
+function findPendingSave({ machine: title }: MachineStep, node: string, context: RunContext): string | undefined {
   const guests = valueOrDefault(context.getClusterState().guests, []).filter((guest) => guest.node === node);
   const first = [...context.state().steps.values()].find(
     ({ step, status }) =>
@@ -41,8 +41,8 @@ function findPendingSave({ node: title }: MachineStep, node: string, context: Ru
       isMachineStep(step) &&
       isStepOfKind(step, 'save-state') &&
       guests.some(({ vmid }) => vmid === step.guest?.vmid) &&
-      context.state().nodesDone.every((turn) => turn.node !== step.node),
-  )?.step.node;
+      context.state().nodesDone.every((turn) => turn.machine !== step.machine),
+  )?.step.machine;
   return first === undefined || first === title ? undefined : `the save of ${first}`;
 }
 
@@ -98,7 +98,7 @@ export function waitForOtherTasks(step: MachineStep, purpose: CopyPurpose, conte
     purpose === 'update'
       ? (['precondition', minutesToMs(deadlines.drain)] as const)
       : (['completion', maxSaveWaitMs - measureAge(readTimeline(context), getStepStartMs(step, context)).ms] as const);
-  const notice = { subject: step.node, afterMs: 60_000, cleared: 'the backup can start' };
+  const notice = { subject: step.machine, afterMs: 60_000, cleared: 'the backup can start' };
   return waitUntil({ purpose: waitPurpose, reportsTimeout: true, timeoutMs, pollMs: 10_000, maxPollMs: 30_000, notice, poll }, context);
 }
 
@@ -129,7 +129,7 @@ export async function removeBackupLeftovers(
   };
   const leaveSnapshot = async (): Promise<undefined> => {
     const advice = rich`its next backup removes it, or on ${node}: ${formatSnapshotRemovalCommands(guest, temporarySnapshot, { kind: 'none' })}`;
-    await context.record({ type: 'warned', subject: step.node, headline: 'its backup has left its temporary snapshot', advice });
+    await context.record({ type: 'warned', subject: step.machine, headline: 'its backup has left its temporary snapshot', advice });
     return undefined;
   };
   const isRepairing = { yes: false, evidence: `${node} is cleaning up after the backup` } as const;
@@ -155,7 +155,7 @@ export async function removeBackupLeftovers(
         await runCommandOrThrow(hostShell, containerUnfreezeCommand(guest));
       await runCommandOrThrow(hostShell, guestUnlockCommand(guest));
       const headline = `its backup on ${node} has left the guest locked (backup); removed the stale lock`;
-      await context.record({ type: 'warned', subject: step.node, headline, advice: '' });
+      await context.record({ type: 'warned', subject: step.machine, headline, advice: '' });
       return isRepairing;
     }
     case 'lock-before-boot':

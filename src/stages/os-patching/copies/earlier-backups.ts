@@ -45,14 +45,14 @@ export const deleteEarlierBackupsHandler = defineMachineStep(
 
 /** A backup that no update has followed goes as soon as there is a new one, because this run may pause or skip the guest again. */
 export async function deleteUnusedBackups(step: MachineStep, existing: readonly BackupVolume[], context: RunContext): Promise<void> {
-  const lastTurnMs = (await readRecordBeforeRun(step.node, context))?.lastTurn?.atMs ?? 0;
+  const lastTurnMs = (await readRecordBeforeRun(step.machine, context))?.lastTurn?.atMs ?? 0;
   const unused = existing.filter((backup) => findOwningRun(backup) !== undefined && backup.atMs > lastTurnMs);
   if (unused.length > 1) await deleteEarlierBackups(step, context);
 }
 
 async function deleteEarlierBackups(step: MachineStep, context: RunContext): Promise<void> {
   const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
-  if (guest !== undefined) await pruneCopies(await CopyTracker.open(step.node, context), guest, 'backups');
+  if (guest !== undefined) await pruneCopies(await CopyTracker.open(step.machine, context), guest, 'backups');
 }
 
 /**
@@ -66,7 +66,7 @@ export async function makeRoomForBackup(
   context: RunContext,
 ): Promise<SkipReason | undefined> {
   const row = storages.find((other) => other.node === guest.node && other.storage === storage);
-  const tracker = await CopyTracker.open(step.node, context);
+  const tracker = await CopyTracker.open(step.machine, context);
   // A save prevents a loss, so it is made even if it cannot be deleted.
   const findPileUp = (): SkipReason | undefined => (purpose === 'update' ? findCopyPileUp(tracker.list(), storage) : undefined);
   if (row?.maxProtectedBackups === undefined && findPileUp() === undefined) return undefined;

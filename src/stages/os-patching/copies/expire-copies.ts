@@ -83,9 +83,9 @@ export async function listGuestsInTurn(store: StateStore, current?: RunState): P
   );
   return others.concat(current ?? []).flatMap((state) =>
     (state.plan?.machines ?? [])
-      .map(({ node }) => node)
+      .map(({ machine }) => machine)
       .filter((title) => isIntervention(readStoredPurpose(state)) || hasWave(state, 'turn', title))
-      .filter((title) => state.nodesDone.every(({ node }) => node !== title)),
+      .filter((title) => state.nodesDone.every(({ machine }) => machine !== title)),
   );
 }
 

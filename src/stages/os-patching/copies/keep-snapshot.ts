@@ -23,11 +23,11 @@ export interface StayingSnapshot {
 
 /** A turn that has changed nothing, or has been undone, has nothing to take back. */
 async function readTurnEnd(step: MachineStep, context: RunContext): Promise<TurnEnd> {
-  const [state, isUndone] = [context.state(), hasMachineUndoStarted(step.node, context)];
-  if (findDoubt(step.node, state) !== undefined) return { kind: 'doubtful' };
+  const [state, isUndone] = [context.state(), hasMachineUndoStarted(step.machine, context)];
+  if (findDoubt(step.machine, state) !== undefined) return { kind: 'doubtful' };
   if (hasUpdateCommandFailed(step, state) && !isUndone) return { kind: 'command-failed' };
-  const [turn, stage] = [findMachinePlan(step.node, state), findStage(step, context)];
-  if (turn === undefined || stage === undefined || isUndone || !hasChangedSoftware(step.node, state))
+  const [turn, stage] = [findMachinePlan(step.machine, state), findStage(step, context)];
+  if (turn === undefined || stage === undefined || isUndone || !hasChangedSoftware(step.machine, state))
     return { kind: 'passed', keepDays: 0 };
   const keeping = findSnapshotKeeping(turn);
   const awaitsRestart =
@@ -43,7 +43,7 @@ async function hasRoom({ guest: ref }: MachineStep, context: RunContext): Promis
 
 /** Returns `undefined` if the turn's snapshot goes, or has never been completed. */
 export async function findStayingSnapshot(step: MachineStep, context: RunContext): Promise<StayingSnapshot | undefined> {
-  const tracker = await CopyTracker.open(step.node, context);
+  const tracker = await CopyTracker.open(step.machine, context);
   const verdict = tracker
     .decide({ turnEnd: await readTurnEnd(step, context) })
     .find(({ copy }) => copy.run === context.state().run && copy.backup === undefined && !isSavedState(copy));

@@ -30,12 +30,12 @@ import { deleteOwnSnapshot, identifySnapshots } from './own-snapshots.ts';
 export async function pruneCopiesAfterRun(unhealthy: readonly HealthProblem[], context: RunContext): Promise<void> {
   const { machines = [], skippedMachines = [] } = context.state().plan ?? {};
   const skipped = skippedMachines.filter((reason) => reason.isExpected !== true || isSkippedAsUpToDate(reason));
-  const titles = new Set([...machines.map(({ node }) => node), ...skipped.map(({ subject }) => subject)]);
+  const titles = new Set([...machines.map(({ machine }) => machine), ...skipped.map(({ subject }) => subject)]);
   const cluster = context.getClusterState();
   for (const guest of valueOrDefault(cluster.guests, [])) {
     // A run that has resumed after the reboot of its own node has read the cluster before that node reported the names of its guests.
     const turn = guest.name === '' ? machines.find(({ steps }) => steps.some((step) => step.guest?.vmid === guest.vmid)) : undefined;
-    const title = turn?.node ?? formatGuestTitle(guest);
+    const title = turn?.machine ?? formatGuestTitle(guest);
     if (!titles.has(title) || getNodeHoldSkipReason(guest, cluster) !== undefined) continue;
     const tracker = await CopyTracker.open(title, context, unhealthy);
     if (isPruningDue(tracker, guest)) await pruneCopies(tracker, guest, 'all');

@@ -70,5 +70,5 @@ export async function readDependenciesDisruptedByRestart(
   // If the boot ID has changed, the machine was already restarted by its node or by an earlier attempt, so this step will not disrupt
   // anything.
   await refreshMachineConnectionTarget(step, context);
-  return (await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery)) === start ? dependencies : [];
+  return (await runQuery(getHostShell(context, step.machine), bootIdAndPid1StartTimeQuery)) === start ? dependencies : [];
 }

@@ -80,7 +80,7 @@ export function hasStartedDuringStep(step: MachineStep, context: RunContext): Pr
 
 export function locateStepGuest(step: MachineStep, context: RunContext): NamedGuest {
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
-  return { vmid: guest.vmid, kind: guest.kind, title: step.node, node: hostShell.host.name };
+  return { vmid: guest.vmid, kind: guest.kind, title: step.machine, node: hostShell.host.name };
 }
 
 /** A step on a guest that is already stopped cannot disrupt the machines that depend on the guest. */

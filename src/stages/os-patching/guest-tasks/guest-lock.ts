@@ -34,9 +34,9 @@ declare module '../../../engine/context/per-run-state.ts' {
 /** An `own` lock is from a snapshot operation or restore of proxroll, and is repaired instead of waited for. */
 type GuestLock = { readonly kind: 'none' | 'own' | 'unknown' } | { readonly kind: 'foreign'; readonly name: string };
 
-async function readGuestLock({ node, guest }: MachineStep, context: RunContext): Promise<GuestLock> {
+async function readGuestLock({ machine, guest }: MachineStep, context: RunContext): Promise<GuestLock> {
   if (guest === undefined) return { kind: 'none' };
-  const host = context.hosts.get(node).through?.node;
+  const host = context.hosts.get(machine).through?.node;
   return host === undefined ? { kind: 'unknown' } : readLockOnNode({ ...guest, node: host.name }, context);
 }
 
@@ -56,8 +56,8 @@ async function readLockOnNode(guest: Pick<GuestFacts, 'kind' | 'vmid' | 'node'>,
   return isOwn ? { kind: 'own' } : { kind: 'foreign', name: lock };
 }
 
-export function findLastLockWait({ node }: MachineStep, { perRun }: RunContext): LockWait | undefined {
-  return perRun.lastLockWaitByGuest?.get(node);
+export function findLastLockWait({ machine }: MachineStep, { perRun }: RunContext): LockWait | undefined {
+  return perRun.lastLockWaitByGuest?.get(machine);
 }
 
 /** Returns how long it has waited. A lock that cannot be read ends the wait, because the guest may have migrated. */
@@ -66,11 +66,11 @@ function waitForGuestLock(step: MachineStep, limitMs: number, context: RunContex
   let hasWaited = false;
   const poll = async (waitedMs: number): Promise<PollResult<number>> => {
     const lock = await readGuestLock(step, context);
-    if (lock.kind !== 'foreign' || waits.get(step.node)?.hasTimedOut === true) return { value: hasWaited ? waitedMs : 0 };
+    if (lock.kind !== 'foreign' || waits.get(step.machine)?.hasTimedOut === true) return { value: hasWaited ? waitedMs : 0 };
     hasWaited = true;
-    waits.set(step.node, { lock: lock.name, hasTimedOut: false });
+    waits.set(step.machine, { lock: lock.name, hasTimedOut: false });
     const onTimeout = (): number => {
-      waits.set(step.node, { lock: lock.name, hasTimedOut: true });
+      waits.set(step.machine, { lock: lock.name, hasTimedOut: true });
       return waitedMs;
     };
     return { waitingFor: `the task that has locked the guest (${lock.name})`, onTimeout };
@@ -81,7 +81,7 @@ function waitForGuestLock(step: MachineStep, limitMs: number, context: RunContex
       timeoutMs: Math.min(limitMs, minutesToMs(context.runtime.config.deadlines.drain)),
       pollMs: 5000,
       maxPollMs: 15_000,
-      notice: { subject: step.node, afterMs: 60_000, cleared: 'the guest is no longer locked, and the run continues' },
+      notice: { subject: step.machine, afterMs: 60_000, cleared: 'the guest is no longer locked, and the run continues' },
       createStopError: () => new ProcessStoppedError(step),
       poll,
     },
@@ -107,7 +107,7 @@ export function withGuestLockAndSync(
     ...handler,
     waitUntilReady: async (step, context) => {
       const wasLocked = (await locked.waitUntilReady?.(step, context)) === true;
-      const route = step.guest && context.hosts.get(step.node).through;
+      const route = step.guest && context.hosts.get(step.machine).through;
       const guests = route === undefined ? [] : [{ vmid: route.vmid, node: route.node.name }];
       if (!(await waitForSyncsBeforeStep(step, guests, context, limits.sync?.(step, context)))) return wasLocked;
       // A backup may have begun meanwhile.

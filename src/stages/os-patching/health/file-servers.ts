@@ -37,7 +37,7 @@ export async function findSilentFileServer(step: MachineStep, context: RunContex
 async function isAnswering(entry: string, step: MachineStep, context: RunContext): Promise<boolean> {
   const server = parseFileServer(entry);
   if (await isPortAnswering(server, context.runtime.ports)) return true;
-  return valueOrDefault(await tryQuery(getHostShell(context, step.node), reachesPortQuery(server)), false);
+  return valueOrDefault(await tryQuery(getHostShell(context, step.machine), reachesPortQuery(server)), false);
 }
 
 function parseFileServer(entry: string): ServerAddress {

@@ -15,7 +15,7 @@ export function identifyMachine(step: MachineStep, reported: readonly string[], 
   const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   const { ssh } = getMachineSshTarget(config, step);
   return {
-    name: guest?.name ?? step.node,
+    name: guest?.name ?? step.machine,
     addresses: excludeOtherMachinesAddresses([...reported, ...(ssh === undefined ? [] : [ssh.address])], step, config),
     ...omitUndefined({ vmid: step.guest?.vmid }),
   };

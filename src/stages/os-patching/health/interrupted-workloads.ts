@@ -17,7 +17,7 @@ const engineMountPattern = /^\/run\/|\/(docker|containerd|containers)\/(.*\/)?[\
  * @returns True if it has started anything.
  */
 export function startInterruptedWorkloads(
-  { node: title }: MachineStep,
+  { machine: title }: MachineStep,
   baseline: MachineHealthBaseline,
   { observation: { lists, workloads }, comparison }: HealthReading,
   context: RunContext,

@@ -46,22 +46,22 @@ export async function readBaseline(
 /** The step's own deadline allows for a long backup, which would let one unreadable machine hold up the others for hours. */
 const baselineTimeoutMs = 3 * 60_000;
 
-function retryUnreadableBaseline({ node }: MachineStep, context: RunContext): Promise<MachineHealthBaseline> {
+function retryUnreadableBaseline({ machine }: MachineStep, context: RunContext): Promise<MachineHealthBaseline> {
   const removed = context.runtime.config.unattended_upgrades === 'remove' ? [unattendedUpgradesService] : [];
   const poll = async (): Promise<PollResult<MachineHealthBaseline>> => {
     try {
-      const hostShell = getHostShell(context, node);
+      const hostShell = getHostShell(context, machine);
       return { value: await addUdpBaseline(hostShell, await observeBaseline(hostShell, removed)) };
     } catch (error) {
       if (!(error instanceof UnreadableStateError)) throw error;
       const onTimeout = (): never => {
         throw new PauseError('check.blocked', {
-          headline: `${node} was not patched, because what runs in it cannot be read`,
+          headline: `${machine} was not patched, because what runs in it cannot be read`,
           evidence: error.message,
           advice: (retry) => rich`make that command work on the machine, then: ${retry}`,
         });
       };
-      return { waitingFor: `the services of ${node} to be readable`, onTimeout };
+      return { waitingFor: `the services of ${machine} to be readable`, onTimeout };
     }
   };
   return waitUntil({ purpose: 'precondition', timeoutMs: baselineTimeoutMs, pollMs: 2000, maxPollMs: 10_000, poll }, context);
@@ -88,14 +88,14 @@ export async function readHealth(
 ): Promise<HealthReading> {
   const before = omitEditedChecks(stored, step, context);
   const observe = async (): Promise<MachineObservation> => {
-    const inside = await observeMachine(getHostShell(context, step.node), before);
+    const inside = await observeMachine(getHostShell(context, step.machine), before);
     const { addresses = [], ports = [] } = inside.lists;
     const answers = await listPassingServiceChecks(step, { addresses, ports }, false, context);
-    const udp = await observeUdpPorts(getHostShell(context, step.node), before);
+    const udp = await observeUdpPorts(getHostShell(context, step.machine), before);
     return { ...inside, lists: { ...inside.lists, ...udp, answers, ...(await extra.read(step, context)) } };
   };
   const [observation, lost] = await Promise.all([observe(), findServedResourceRegressions(parseServedResources(before), context)]);
-  const set = findMachinePlan(step.node, context.state())?.set;
+  const set = findMachinePlan(step.machine, context.state())?.set;
   const isEngineUpdated = set !== undefined && listContainerEngineUpdates(set).length > 0;
   const own = compareHealth(before, observation, extra.missing, isEngineUpdated, moment === 'first-start');
   const edited = moment === 'turn' ? listEditedChecks(step, context) : [];

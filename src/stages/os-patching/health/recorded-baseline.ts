@@ -79,7 +79,7 @@ function listWorkingItems(baseline: MachineHealthBaseline): readonly string[] {
   ];
 }
 
-export function getRecordedBaseline({ node: title, steps: [step] }: MachinePlan, context: RunContext): MachineBaseline | undefined {
+export function getRecordedBaseline({ machine: title, steps: [step] }: MachinePlan, context: RunContext): MachineBaseline | undefined {
   if (step === undefined) return undefined;
   const lists = getRecordedLists(step, context);
   const { answers = [], addresses, failed, mounts = [], lasting = [], resolves, workloads } = lists;

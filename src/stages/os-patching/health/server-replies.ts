@@ -85,7 +85,7 @@ export async function readBaselineReplies(
   context: RunContext,
 ): Promise<MachineHealthBaseline> {
   if (!mayProbe(step, context)) return {};
-  const hostShell = getHostShell(context, step.node);
+  const hostShell = getHostShell(context, step.machine);
   const docker = baseline['programs']?.includes(dockerProxy) === true ? await observePublishedServers(hostShell) : {};
   return { ...docker, ...(await observeBaselineReplies(hostShell, { ...baseline, ...docker })) };
 }
@@ -96,5 +96,5 @@ export async function readWorseReplies(
   now: MachineHealthBaseline,
   context: RunContext,
 ): Promise<readonly string[]> {
-  return mayProbe(step, context) ? observeWorseReplies(getHostShell(context, step.node), baseline, now) : [];
+  return mayProbe(step, context) ? observeWorseReplies(getHostShell(context, step.machine), baseline, now) : [];
 }

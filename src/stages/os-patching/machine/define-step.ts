@@ -28,7 +28,7 @@ import { rich } from '../../../model/text/rich-text.ts';
 
 /** Looks up how to reach the machine, such as the node that a guest runs on now, and stores that in `context.hosts` for later commands. */
 export async function refreshMachineConnectionTarget(step: MachineStep, context: RunContext): Promise<void> {
-  const { node: title, guest } = step;
+  const { machine: title, guest } = step;
   const access = getMachineSshTarget(context.runtime.config, step);
   if (guest === undefined) {
     if (access.ssh !== undefined) return context.hosts.registerMachine(title, access);
@@ -45,7 +45,7 @@ export async function refreshMachineConnectionTarget(step: MachineStep, context:
 }
 
 /** A guest's turn may come days after the plan, and by then its VMID may belong to a guest that nobody has enrolled or approved. */
-async function assertGuestNotReplaced({ node: title, guest, guestUid }: MachineStep, context: RunContext): Promise<void> {
+async function assertGuestNotReplaced({ machine: title, guest, guestUid }: MachineStep, context: RunContext): Promise<void> {
   if (guest === undefined || guestUid === undefined) return;
   const current = (await runQuery(getLocalShell(context), guestConfigsQuery)).get(guest.vmid);
   if (current?.config.known !== true) throw new UnreadableStateError(`cannot read the configuration of ${title}`);
@@ -63,14 +63,14 @@ function assertSettingsDecided(step: MachineStep, context: RunContext): void {
   const undecided = findUndecidedEntry(config, guest);
   if (undecided !== undefined)
     throw new PauseError('check.blocked', {
-      headline: `the settings of ${step.node} are unknown`,
+      headline: `the settings of ${step.machine} are unknown`,
       evidence: `cannot tell whether guests.patch.${undecided} applies to the guest`,
       advice: (retry) => rich`wait until Proxmox VE shows the guest's name and status, then: ${retry}`,
     });
   const conflict = findSettingsConflict(config, guest);
   if (conflict === undefined) return;
   throw new PauseError('check.blocked', {
-    headline: `the settings of ${step.node} are ambiguous`,
+    headline: `the settings of ${step.machine} are ambiguous`,
     evidence: describePatchConflict(conflict, guest, config).why,
     advice: (retry) => rich`make the entries agree, then: ${retry}`,
   });
@@ -81,20 +81,24 @@ function assertPlanNotOutdated(step: MachineStep, context: RunContext): void {
   const state = context.state();
   if (!(isUpgradeStep(step) || isStepOfKind(step, 'snapshot', 'vzdump', 'restart'))) return;
   const replaced = explainReplacedGuest(step, context.getClusterState().guests);
-  if (replaced !== undefined) throw createMachineGonePause(step.node, replaced, replacedGuestAdvice);
-  if (hasMachineChanged(step.node, state)) return;
+  if (replaced !== undefined) throw createMachineGonePause(step.machine, replaced, replacedGuestAdvice);
+  if (hasMachineChanged(step.machine, state)) return;
   const hold = findNodeHoldForStep(step, context.getClusterState());
   if (hold !== undefined)
-    throw new PauseError('check.blocked', { headline: `${step.node} was left unchanged`, evidence: hold.why, advice: hold.remedy ?? '' });
+    throw new PauseError('check.blocked', {
+      headline: `${step.machine} was left unchanged`,
+      evidence: hold.why,
+      advice: hold.remedy ?? '',
+    });
   const evidence = explainOutdatedPlan(
-    listTurnSteps(step.node, state),
+    listTurnSteps(step.machine, state),
     context.runtime.config,
     context.getClusterState().guests,
     state.protectedGuests,
   );
   if (evidence === undefined) return;
   throw new PauseError('check.blocked', {
-    headline: `the configuration no longer allows the plan for ${step.node}`,
+    headline: `the configuration no longer allows the plan for ${step.machine}`,
     evidence,
     advice: (retry) => rich`to plan it again: ${retry}`,
   });
@@ -109,7 +113,7 @@ function createMachineGonePause(title: string, evidence: string, advice: string)
  * `defineMachineStep` do so automatically.
  */
 export function getShellOnNodeHostingGuest(
-  { node: title }: MachineStep,
+  { machine: title }: MachineStep,
   context: RunContext,
 ): { readonly hostShell: HostShell; readonly guest: Omit<GuestExecRoute, 'node'> } {
   const { through } = context.hosts.get(title);

@@ -58,7 +58,7 @@ export function guestToMachine(guest: GuestFacts, config: Pick<Config, 'guests' 
 }
 
 export function getMachineId({ title: node, guest }: Pick<MachineToPatch, 'title' | 'guest'>): MachineId {
-  return guest === undefined ? { node } : { node, guest: { kind: guest.kind, vmid: guest.vmid } };
+  return guest === undefined ? { machine: node } : { machine: node, guest: { kind: guest.kind, vmid: guest.vmid } };
 }
 
 export function getMachineConnectionTarget(

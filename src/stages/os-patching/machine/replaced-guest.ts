@@ -11,5 +11,5 @@ export function explainReplacedGuest(step: MachineStep | undefined, guests: Quer
   if (step === undefined || current === undefined || name === undefined) return undefined;
   if (step.guestUid !== undefined && step.guestUid === getGuestUid(current)) return undefined;
   const title = formatGuestTitle({ ...current, name });
-  return title === step.node ? undefined : `its VMID now belongs to ${title}, which may be a different guest`;
+  return title === step.machine ? undefined : `its VMID now belongs to ${title}, which may be a different guest`;
 }

@@ -48,20 +48,20 @@ export function createNonAptRefreshHandler(system: SolverPackageManager): Machin
   return withStepTraits(
     { ...propertiesByStepKind.refresh, awaited: refreshArgv.join(' ') },
     {
-      run: ({ node }, _memo, context) =>
-        jobs.start(getHostShell(context, node), packageListRefreshUnitName(context.state().run), refreshArgv),
-      probe: async ({ node }, _memo, context) => {
-        const [hostShell, unit] = [getHostShell(context, node), packageListRefreshUnitName(context.state().run)];
+      run: ({ machine }, _memo, context) =>
+        jobs.start(getHostShell(context, machine), packageListRefreshUnitName(context.state().run), refreshArgv),
+      probe: async ({ machine }, _memo, context) => {
+        const [hostShell, unit] = [getHostShell(context, machine), packageListRefreshUnitName(context.state().run)];
         const job = await jobs.state(hostShell, unit);
-        if (job.kind === 'absent') return { yes: false, evidence: `${tool} is not running on ${node}`, again: true };
-        if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
+        if (job.kind === 'absent') return { yes: false, evidence: `${tool} is not running on ${machine}`, again: true };
+        if (job.kind === 'working') return buildJobStillRunningResult(unit, machine);
         await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
-        const lock = await checkForLock(system, job.log, node, context);
+        const lock = await checkForLock(system, job.log, machine, context);
         if (lock !== undefined) return lock;
         const upgrade = await adviseOnEndedRelease(hostShell, job.log, context.runtime.ports);
         throw new PauseError('refresh.failed', {
-          headline: `${refreshArgv.join(' ')} failed on ${node}`,
+          headline: `${refreshArgv.join(' ')} failed on ${machine}`,
           evidence: job.cause,
           advice: (retry) => rich`${upgrade ?? 'fix the package repositories on the machine'}; then: ${retry}`,
         });
@@ -85,29 +85,29 @@ function omitUnchangedPackages(changes: readonly PackageChange[], installed: rea
 
 export function createNonAptUpgradeHandler(system: SolverPackageManager): MachineStepHandler {
   const { name: tool, jobs, installedQuery } = system;
-  const readPending = async ({ node, set = emptyPackageSet }: MachineStep, context: RunContext) => {
-    return unwrapQueryResultOrThrow(await readPendingNonAptPackages(system, set, getHostShell(context, node)));
+  const readPending = async ({ machine, set = emptyPackageSet }: MachineStep, context: RunContext) => {
+    return unwrapQueryResultOrThrow(await readPendingNonAptPackages(system, set, getHostShell(context, machine)));
   };
   return withStepTraits(
     { ...propertiesByStepKind.upgrade, awaited: `${tool} upgrade to finish` },
     {
-      remember: ({ node }, context) => prepareInstallation(node, installedQuery, context),
+      remember: ({ machine }, context) => prepareInstallation(machine, installedQuery, context),
       run: async (step, _memo, context) => {
-        const { node, set = emptyPackageSet } = step;
-        const [hostShell, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
+        const { machine, set = emptyPackageSet } = step;
+        const [hostShell, unit] = [getHostShell(context, machine), upgradeUnitName(context.state().run)];
         if ((await jobs.state(hostShell, unit)).kind === 'working') return;
         const pending = await readPending(step, context);
-        if (!isPackageSubset(pending, set)) await admitChangedPackages({ node, set }, pending, context);
+        if (!isPackageSubset(pending, set)) await admitChangedPackages({ machine, set }, pending, context);
         // The plan does not know the fixes among updates that have appeared since.
-        await trackSecurityFixes(context.runtime.ports.store, node, listSecurityFixes(pending.changes));
+        await trackSecurityFixes(context.runtime.ports.store, machine, listSecurityFixes(pending.changes));
         if (!isEmptyPackageSet(pending)) await jobs.start(hostShell, unit, system.upgradeArgv(buildUpgradeRequest(pending)));
       },
       probe: async (step, baseline, context) => {
-        const { node, set = emptyPackageSet } = step;
-        const [hostShell, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
+        const { machine, set = emptyPackageSet } = step;
+        const [hostShell, unit] = [getHostShell(context, machine), upgradeUnitName(context.state().run)];
         const job = await jobs.state(hostShell, unit);
-        if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
-        if (job.kind === 'failed') await saveProgramLog(buildMachineLogFileName('upgrade', node), job.log, context);
+        if (job.kind === 'working') return buildJobStillRunningResult(unit, machine);
+        if (job.kind === 'failed') await saveProgramLog(buildMachineLogFileName('upgrade', machine), job.log, context);
         const now = await readPending(step, context);
         const wanted = replaceWithheldChanges(set.changes, now);
         // A newer version may have appeared, so a package is also missing if it still has its old one.
@@ -119,9 +119,9 @@ export function createNonAptUpgradeHandler(system: SolverPackageManager): Machin
           if (job.kind === 'failed')
             await context.record({
               type: 'warned',
-              subject: node,
+              subject: machine,
               headline: `all packages were installed, but ${tool} reported an error: ${job.cause}`,
-              advice: `see ${formatRunFileLocation(context.state(), buildMachineLogFileName('upgrade', node))}`,
+              advice: `see ${formatRunFileLocation(context.state(), buildMachineLogFileName('upgrade', machine))}`,
             });
           await reportRejectedInstalls({ ...step, set }, { pins: now.pins, installedQuery }, baseline, context);
           const changes = omitUnchangedPackages(wanted, await runQuery(hostShell, installedQuery));
@@ -132,11 +132,11 @@ export function createNonAptUpgradeHandler(system: SolverPackageManager): Machin
         const isUntouched = remaining.length === wanted.length;
         if (job.kind === 'absent')
           return { yes: false, evidence: `not installed: ${remaining.join(', ')}`, again: true, hadNoEffect: isUntouched };
-        const lock = job.kind === 'failed' ? await checkForLock(system, job.log, node, context) : undefined;
+        const lock = job.kind === 'failed' ? await checkForLock(system, job.log, machine, context) : undefined;
         if (lock !== undefined) return isUntouched ? { ...lock, timeoutCode: 'check.blocked' } : lock;
         // If nothing was installed, for example because of a mirror, a lock or a full disk, there is nothing to roll back.
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
-          headline: `${tool} did not install ${remaining.join(', ')} on ${node}`,
+          headline: `${tool} did not install ${remaining.join(', ')} on ${machine}`,
           evidence: job.kind === 'failed' ? job.cause : 'no error was reported',
           advice: rich`on the machine: ${cmd`${tool} upgrade`}${now.withheld === undefined ? '' : ', without the versions that proxroll reject lists'}`,
         });

@@ -229,7 +229,7 @@ export function planMachinePatching(
     (updateCommand !== undefined && pending.skipped !== undefined);
   return {
     stage,
-    node,
+    machine: node,
     ...(reasons.length === 0 ? {} : { restart: reasons.join('; ') }),
     ...(wave === undefined ? {} : { wave }),
     ...(needed.length === 0 ? {} : { alone: true }),
@@ -336,7 +336,7 @@ export function sortMachinesInPatchOrder(
   machines: readonly PlannedMachine[],
   records: readonly MachineRecord[],
 ): readonly PlannedMachine[] {
-  const failed = new Set(machines.filter((turn) => hasFailedBefore(findMachineRecord(records, turn.node), listTurnUpdates(turn))));
+  const failed = new Set(machines.filter((turn) => hasFailedBefore(findMachineRecord(records, turn.machine), listTurnUpdates(turn))));
   const getWave = ({ wave = Number.POSITIVE_INFINITY }: PlannedMachine): number => wave;
   const getRank = (turn: PlannedMachine): number => (turn.alone === true ? 0 : 2) + (failed.has(turn) ? 1 : 0);
   return [...machines].sort((one, other) =>

@@ -11,9 +11,9 @@ import { describeSuspectUpdates, type SuspectUpdate } from '../../../model/packa
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
 
 export function noteSuspectUpdates(turn: PlannedMachine, all: readonly Suspicion[], records: readonly MachineRecord[]): PlannedMachine {
-  const others = records.filter(({ title, unverified = [] }) => title !== turn.node && unverified.length > 0);
+  const others = records.filter(({ title, unverified = [] }) => title !== turn.machine && unverified.length > 0);
   const suspects = (turn.set?.changes ?? []).flatMap((change): readonly SuspectUpdate[] => {
-    const suspicions = findSuspicions(change, turn.node, all);
+    const suspicions = findSuspicions(change, turn.machine, all);
     if (suspicions.length > 0) return [{ name: change.name, to: change.to, ...toSuspectEvidence(suspicions) }];
     const doubtful = listDoubtfulMachines(change, others);
     return doubtful.length === 0 ? [] : [{ name: change.name, to: change.to, brokenMachines: doubtful, isUnconfirmed: true }];
@@ -29,11 +29,12 @@ export function noteSuspectUpdates(turn: PlannedMachine, all: readonly Suspicion
 }
 
 export function installsSuspectWithoutRollback(
-  { node, set, mayRollBack }: PlannedMachine,
+  { machine, set, mayRollBack }: PlannedMachine,
   all: readonly Suspicion[],
   nowMs: number,
 ): boolean {
   return (
-    mayRollBack !== true && set?.changes.some((change) => needsAutomaticRollback(change, findSuspicions(change, node, all), nowMs)) === true
+    mayRollBack !== true &&
+    set?.changes.some((change) => needsAutomaticRollback(change, findSuspicions(change, machine, all), nowMs)) === true
   );
 }

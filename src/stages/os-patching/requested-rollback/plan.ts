@@ -87,7 +87,7 @@ export async function planRequestedRollback(
     ...describeLaterRuns(rollback),
     ...(await describeWaitingMachines(rollback, cluster, runtime)),
   ];
-  return { machines: [{ stage, node: title, steps, plannedWork }], skippedMachines: [] };
+  return { machines: [{ stage, machine: title, steps, plannedWork }], skippedMachines: [] };
 }
 
 function describeLaterRuns(rollback: GuestRollback): readonly string[] {

@@ -75,7 +75,7 @@ export async function planResumedRestore(
     'gets the restored disks if they are complete and its present state is saved, and otherwise keeps its present disks and settings',
     'is stopped now, and will be started',
   ];
-  return { machines: [{ stage, node: title, steps, plannedWork }], skippedMachines: [] };
+  return { machines: [{ stage, machine: title, steps, plannedWork }], skippedMachines: [] };
 }
 
 /** Journals the earlier run's changes as this run's own, before its plan. */

@@ -33,9 +33,9 @@ import { packageManagerDrivers } from '../package-managers/index.ts';
  */
 export async function readRestartNeed(step: MachineStep, context: RunContext): Promise<RestartNeed> {
   await refreshMachineConnectionTarget(step, context);
-  const hostShell = getHostShell(context, step.node);
+  const hostShell = getHostShell(context, step.machine);
   const { steps, plan } = context.state();
-  const machinePlan = plan?.machines?.find(({ node }) => node === step.node);
+  const machinePlan = plan?.machines?.find(({ machine }) => machine === step.machine);
   if (machinePlan !== undefined && isCommandOnlyPlan(machinePlan)) {
     const requests = unwrapQueryResultOrThrow(await readRebootRequests(hostShell));
     return {
@@ -60,7 +60,7 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
   );
   if (systemReasons.length > 0) return { reasons: systemReasons, isDeferred: false };
   const { config, ports } = context.runtime;
-  const installed = withAddedPackages(machinePlan?.set ?? emptyPackageSet, step.node, context.state()).changes;
+  const installed = withAddedPackages(machinePlan?.set ?? emptyPackageSet, step.machine, context.state()).changes;
   const oldCode = await readOldCode(hostShell, ports.store, driver, {
     found: listSecurityFixes(machinePlan?.set?.changes ?? []),
     updates: installed.filter(({ from }) => from !== undefined),
@@ -77,5 +77,5 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
 /** @throws UnreadableStateError, ShellError */
 export async function hasRestartedDuringTurn(step: MachineStep, context: RunContext): Promise<boolean> {
   const before = getListRecordedBeforePatching(step, 'start', context)?.[0];
-  return before !== undefined && before !== (await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery));
+  return before !== undefined && before !== (await runQuery(getHostShell(context, step.machine), bootIdAndPid1StartTimeQuery));
 }

@@ -45,7 +45,10 @@ export function assessMachineRestart(
     facts,
     pendingPackages,
     nextKernel: facts.kernel?.known === true ? predictNextKernel(facts.kernel.value, pendingPackages) : undefined,
-    unlock: getMachineUnlockSetting(config, guest === undefined ? { kind: 'host', node: title } : { kind: 'guest', node: title, guest }),
+    unlock: getMachineUnlockSetting(
+      config,
+      guest === undefined ? { kind: 'host', machine: title } : { kind: 'guest', machine: title, guest },
+    ),
     guest,
     storages: valueOrDefault(storages, []),
     suspects,
@@ -78,11 +81,11 @@ function listSuspects(machine: string, { records, suspicions }: SuspectHistory):
 /** @throws UnreadableStateError, ShellError */
 export async function readRestartRisks(step: MachineStep, context: RunContext, history: SuspectHistory): Promise<readonly Finding[]> {
   await refreshMachineConnectionTarget(step, context);
-  const riskFacts = await readRestartRiskFacts(getHostShell(context, step.node), step.guest?.kind);
+  const riskFacts = await readRestartRiskFacts(getHostShell(context, step.machine), step.guest?.kind);
   const findGuest = ({ guests }: ClusterState) => valueOrDefault(guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   const cluster = hasIsoImage(findGuest(context.getClusterState())) ? await context.refreshClusterState() : context.getClusterState();
-  const suspects = listSuspects(step.node, history);
+  const suspects = listSuspects(step.machine, history);
   return (
-    assessMachineRestart({ title: step.node, guest: findGuest(cluster) }, { riskFacts }, cluster, context.runtime.config, suspects) ?? []
+    assessMachineRestart({ title: step.machine, guest: findGuest(cluster) }, { riskFacts }, cluster, context.runtime.config, suspects) ?? []
   );
 }

@@ -12,19 +12,19 @@ import { catchTransientError } from '../../../engine/errors/transient-errors.ts'
 import { cmd } from '../../../model/text/rich-text.ts';
 
 /** A guest that is stopped or does not answer has no hold that could be read. */
-export async function rememberGuestHold({ node }: MachineStep, context: RunContext): Promise<StepCrashRecoveryData> {
-  const files = valueOrDefault(await tryQuery(getHostShell(context, node), holdFilesQuery([nodeHoldPath])), []);
+export async function rememberGuestHold({ machine }: MachineStep, context: RunContext): Promise<StepCrashRecoveryData> {
+  const files = valueOrDefault(await tryQuery(getHostShell(context, machine), holdFilesQuery([nodeHoldPath])), []);
   return files.length === 0 ? {} : { holdTexts: files.map(({ text }) => text) };
 }
 
 export async function restoreGuestHold(step: MachineStep, context: RunContext): Promise<void> {
   const [text] = getListRecordedBeforePatching(step, 'holdTexts', context) ?? [];
-  if (text === undefined || !hasRollbackBegun(step.node, context.state())) return;
+  if (text === undefined || !hasRollbackBegun(step.machine, context.state())) return;
   const error = await catchTransientError(async () => {
     await refreshMachineConnectionTarget(step, context);
-    await writeHoldFile(getHostShell(context, step.node), nodeHoldPath, `${text}\n`);
+    await writeHoldFile(getHostShell(context, step.machine), nodeHoldPath, `${text}\n`);
   });
   if (error === undefined) return;
   const headline = `the rollback has removed its hold, which could not be written again: ${error.message}`;
-  await context.record({ type: 'warned', subject: step.node, headline, advice: cmd`proxroll hold ${step.guest?.vmid ?? ''}` });
+  await context.record({ type: 'warned', subject: step.machine, headline, advice: cmd`proxroll hold ${step.guest?.vmid ?? ''}` });
 }

@@ -51,8 +51,10 @@ function isManaged({ requested }: HaService): boolean {
 
 type IgnoredChange = Extract<TemporaryChange, { kind: 'ha-ignored' }>;
 
-export function findIgnoredChange({ node }: MachineStep, context: RunContext): IgnoredChange | undefined {
-  return context.state().temporaryChanges.find((change): change is IgnoredChange => change.kind === 'ha-ignored' && change.node === node);
+export function findIgnoredChange({ machine }: MachineStep, context: RunContext): IgnoredChange | undefined {
+  return context
+    .state()
+    .temporaryChanges.find((change): change is IgnoredChange => change.kind === 'ha-ignored' && change.machine === machine);
 }
 
 /** @throws PauseError if the guest has come under HA since its rollback was planned. */
@@ -67,7 +69,7 @@ export async function assertHaHasNotGivenUp(step: MachineStep, context: RunConte
   const { sid, state } = await readHaService(step, context);
   if (state !== 'error') return;
   throw new PauseError('reboot.refused', {
-    headline: `${step.node} was shut down for its restart and failed to start again`,
+    headline: `${step.machine} was shut down for its restart and failed to start again`,
     evidence: 'its HA state is error',
     advice: rich`find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}`,
   });
@@ -99,9 +101,9 @@ export async function requestHaRelease(
     throw createRefusal(`its HA state is ${state === 'error' ? state : requested}`);
   // The manager would forget a migration or recovery that is in progress.
   if (state !== (mayBeStopped ? 'stopped' : 'started')) throw new StepNotStartedError(`the HA state of ${sid} is ${state}`);
-  const handBack = createMachineStep(getStepStageName(step), step.node, 'ha-on', handBackToHaHandler, 'undoing a temporary change');
-  const back = { ...handBack, id: `put-back/${step.node}/ha-on`, ...omitUndefined({ guest: step.guest }) };
-  await context.record({ type: 'change.made', change: { kind: 'ha-ignored', node: step.node, sid, back } });
+  const handBack = createMachineStep(getStepStageName(step), step.machine, 'ha-on', handBackToHaHandler, 'undoing a temporary change');
+  const back = { ...handBack, id: `put-back/${step.machine}/ha-on`, ...omitUndefined({ guest: step.guest }) };
+  await context.record({ type: 'change.made', change: { kind: 'ha-ignored', machine: step.machine, sid, back } });
   await requestHaServiceStateChange(getLocalShell(context), sid, 'ignored');
 }
 
@@ -139,7 +141,7 @@ export const handBackToHaHandler: MachineStepHandler = {
     if (isRollbackUnfinished(step, context)) {
       await context.record({ type: 'change.made', change: { ...change, precondition: 'complete its rollback' } });
       throw new PauseError('check.blocked', {
-        headline: `${step.node} stays outside HA`,
+        headline: `${step.machine} stays outside HA`,
         evidence: 'the HA manager would start it although its rollback is unfinished',
         advice: rich`to see the commands, run: ${cmd`proxroll changes`}`,
       });
@@ -187,13 +189,13 @@ export function withHaFailover(handler: MachineStepHandler): MachineStepHandler 
 export async function watchNode<T>(step: MachineStep, context: RunContext, contact: () => Promise<T>): Promise<T> {
   const silences = (context.perRun.nodeSilentSinceMsByGuest ??= new Map<string, number>());
   const { clock } = context.runtime.ports;
-  const sinceMs = silences.get(step.node) ?? clock.elapsed();
-  silences.delete(step.node);
+  const sinceMs = silences.get(step.machine) ?? clock.elapsed();
+  silences.delete(step.machine);
   try {
     return await contact();
   } catch (error) {
     if (!(error instanceof ShellError)) throw error;
-    silences.set(step.node, sinceMs);
+    silences.set(step.machine, sinceMs);
     if (clock.elapsed() - sinceMs >= failoverAfterMs && !isRollbackUnfinished(step, context))
       await handBackToHaHandler.run(step, {}, context);
     throw error;

@@ -34,7 +34,7 @@ export async function deleteOwnNewerSnapshots(step: MachineStep, hosted: HostedG
     const cause = job.kind === 'failed' ? job.cause : `${node} has restarted`;
     throw createRollbackRefusal(step, `${failure}: ${cause}`, context, rich`fix the cause; then: ${retry}`);
   };
-  const tracker = await CopyTracker.open(step.node, context);
+  const tracker = await CopyTracker.open(step.machine, context);
   for (const snapshot of [...newer].reverse()) {
     for (const save of tracker.list()) {
       const { name = '', zfs } = save;

@@ -19,7 +19,7 @@ export function isRollbackSetByOwnEntry(step: MachineStep, context: RunContext):
 
 /** What the plan has told the owner holds even if its cause has gone. The baseline counts too, because a turn can come days after its plan. */
 export function getRollbackLimits(step: MachineStep, context: RunContext): RollbackLimits {
-  const { dataServer, outsideData, ...binding } = findPlannedRollbackLimits({ steps: listTurnSteps(step.node, context.state()) });
+  const { dataServer, outsideData, ...binding } = findPlannedRollbackLimits({ steps: listTurnSteps(step.machine, context.state()) });
   if (isRollbackSetByOwnEntry(step, context)) return binding;
   const [baseline, guest] = [getRecordedLists(step, context), findGuest(context.getClusterState(), step.guest?.vmid)];
   const folders = outsideData ?? [...(guest === undefined ? [] : listWritableHostFolders(guest)), ...(baseline['writableShares'] ?? [])];

@@ -43,15 +43,15 @@ export async function readPastTurns(
     if (!stored.readable) continue;
     const { state } = stored;
     const step = findBaselineStep(state, vmid);
-    const turn = step && findMachinePlan(step.node, state);
+    const turn = step && findMachinePlan(step.machine, state);
     if (step === undefined || turn === undefined || getStepStatus(step, state) !== 'done') continue;
     turns.push({
       run,
       beganAtMs: state.beganAtMs,
       stage: getStepStageName(step),
-      isRollbackUnfinished: hasRollbackBegun(turn.node, state) && !wasRolledBack(turn.node, state),
-      updates: hasMachineChanged(turn.node, state) ? listSuspectedUpdates(turn, state) : [],
-      undoneRuns: wasRolledBack(turn.node, state) ? (state.guestRollback?.runs ?? [run]) : undoneOutside.filter((one) => one === run),
+      isRollbackUnfinished: hasRollbackBegun(turn.machine, state) && !wasRolledBack(turn.machine, state),
+      updates: hasMachineChanged(turn.machine, state) ? listSuspectedUpdates(turn, state) : [],
+      undoneRuns: wasRolledBack(turn.machine, state) ? (state.guestRollback?.runs ?? [run]) : undoneOutside.filter((one) => one === run),
     });
   }
   return turns;
@@ -77,7 +77,7 @@ export function withBaselineOfUpdate(handler: MachineStepHandler): MachineStepHa
 }
 
 async function readBaselineOfUpdate(own: MachineStep, context: RunContext): Promise<StepCrashRecoveryData> {
-  const { node, guest } = own;
+  const { machine, guest } = own;
   const isUnderHooks = isStepOfKind(own, 'look') && context.state().steps.has(getSiblingStepId(own, 'prelook'));
   const [run = ''] = context.state().guestRollback?.runs ?? [];
   const stored = await readRun(context.runtime.ports.store, run);
@@ -86,7 +86,7 @@ async function readBaselineOfUpdate(own: MachineStep, context: RunContext): Prom
     if (step !== undefined) return (isUnderHooks ? getBaselineUnderHooks : getTurnBaseline)(step, stored.state);
   }
   throw new PauseError('check.blocked', {
-    headline: `${node} was not rolled back, because it could not be verified afterwards`,
+    headline: `${machine} was not rolled back, because it could not be verified afterwards`,
     evidence: `the journal of run ${run} cannot be read`,
     advice: 'roll it back in Proxmox VE',
   });

@@ -24,12 +24,12 @@ import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** It is unknown which update did the damage, so all are rejected as a set. A failure to store that is a warning. */
 export async function rejectVersionsOfFailedUpgrade(
-  { node, guest }: MachineStep,
+  { machine: title, guest }: MachineStep,
   context: RunContext,
   isLeftInstalled = false,
 ): Promise<void> {
   const state = context.state();
-  const turn = findMachinePlan(node, state);
+  const turn = findMachinePlan(title, state);
   if (guest === undefined || turn === undefined) return;
   const { shell, clock } = context.runtime.ports;
   const machine = String(guest.vmid);
@@ -42,7 +42,8 @@ export async function rejectVersionsOfFailedUpgrade(
     ...((failure ?? failedPackage) === undefined ? {} : { installFailure: failure ?? 'first' }),
   };
   // A command that used to fail without harm does not explain the damage.
-  const isCommandToBlame = hasCommandOfTurnFailed(turn, state) && (await readRecordBeforeRun(node, context))?.lastTurn?.result !== 'failed';
+  const isCommandToBlame =
+    hasCommandOfTurnFailed(turn, state) && (await readRecordBeforeRun(title, context))?.lastTurn?.result !== 'failed';
   const suspects = listSuspectedUpdates(turn, state)
     // The fixes stay in the command's set, so that the next run installs them without it, however late that run is.
     .filter((update) => !isCommandToBlame || update.name === updateCommandName || mayBeSecurityFix(update));
@@ -54,7 +55,7 @@ export async function rejectVersionsOfFailedUpgrade(
   }).map((one): Rejection => (one.package === failedPackage ? { ...one, hasFailedToInstall: true } : one));
   // Nothing would show that the work of a command alone has been taken back.
   if (rejections.length === 0 || (isLeftInstalled && rejections.every((one) => one.package === updateCommandName))) return;
-  const warn = (headline: string, advice: RichText) => context.record({ type: 'warned', subject: node, headline, advice });
+  const warn = (headline: string, advice: RichText) => context.record({ type: 'warned', subject: title, headline, advice });
   try {
     if (!(await addFailedSet(shell, machine, rejections)) || isLeftInstalled) return;
   } catch (error) {

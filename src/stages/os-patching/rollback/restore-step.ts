@@ -133,7 +133,7 @@ async function prepareRestore(
 
 /** A volume that has snapshots cannot be deleted on every storage, so they go first. */
 async function deleteOwnSnapshots(step: MachineStep, names: readonly string[], context: RunContext): Promise<void> {
-  const [target, tracker] = [getShellOnNodeHostingGuest(step, context), await CopyTracker.open(step.node, context)];
+  const [target, tracker] = [getShellOnNodeHostingGuest(step, context), await CopyTracker.open(step.machine, context)];
   for (const name of [...names].reverse()) {
     const copy = tracker.list().find((one) => one.name === name);
     if (copy !== undefined) await tracker.record(copy, 'deleting');
@@ -152,12 +152,12 @@ async function probeRestore(step: MachineStep, begun: BegunRestore, context: Run
   const { hostShell, guest, restore, change } = begun;
   const job = await pollSystemdJob(hostShell, restore.unit, context);
   if (job.kind === 'working') return watchRestore(step, begun, context);
-  const site = { ...begun, title: step.node, archive: getArchive(context), ...(await describeOrigin(step, begun, context)) };
+  const site = { ...begun, title: step.machine, archive: getArchive(context), ...(await describeOrigin(step, begun, context)) };
   const { state, doubt } = await endRestore(site, job, context);
   if (doubt !== undefined) noteFailure(step, doubt, context);
   if (state === 'foreign')
     throw new PauseError('check.blocked', {
-      headline: `the restore of ${step.node} was not completed, and none of its disks was deleted`,
+      headline: `the restore of ${step.machine} was not completed, and none of its disks was deleted`,
       evidence: 'somebody else has unlocked, moved or replaced the guest meanwhile',
       advice: rich`if VMID ${guest.vmid} is still this guest and is on ${guest.node}, stop it, and then ${formatRevertCommand(change)}`,
     });
@@ -169,7 +169,7 @@ async function probeRestore(step: MachineStep, begun: BegunRestore, context: Run
 async function describeOrigin(step: MachineStep, site: RestoreSite, context: RunContext): Promise<Pick<RestoreToEnd, 'ageMs' | 'earlier'>> {
   const ageMs = getStepAgeMs(step, context);
   if (!isResumed(context)) return { ageMs };
-  const record = await readRecordBeforeRun(step.node, context);
+  const record = await readRecordBeforeRun(step.machine, context);
   if (record?.unfinishedRollback === undefined) return { ageMs, earlier: { isSaved: false } };
   return describeEarlierRestore(record, record.unfinishedRollback, site, context);
 }
@@ -212,7 +212,7 @@ async function conclude(
     context.perRun.restoreFailures?.get(step.id) ?? explainFailure(job) ?? (isResumed(context) ? 'the restore was interrupted' : undefined);
   if (why === undefined) return { yes: false, evidence: 'the restore has not run to its end', again: true };
   throw new PauseError('rejoin.deadline', {
-    headline: `${step.node} could not be restored, and keeps its present disks and settings`,
+    headline: `${step.machine} could not be restored, and keeps its present disks and settings`,
     evidence: why,
     advice: (retry) => rich`if the backup is damaged, restore another one in Proxmox VE; otherwise fix the cause, then: ${retry}`,
   });

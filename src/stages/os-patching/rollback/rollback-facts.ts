@@ -99,12 +99,12 @@ export function decideGuestRollback(
   cause: { readonly isCausedByUpgrade: boolean },
 ): RollbackDecision {
   // What a guest has lost in its node's turn, such as a device, may be none of its own update's doing.
-  const lostAtMs = findUnrecoveredGuest(step.node, context.state())?.atMs ?? -Infinity;
+  const lostAtMs = findUnrecoveredGuest(step.machine, context.state())?.atMs ?? -Infinity;
   return decideRollback({
     isCausedByUpgrade: cause.isCausedByUpgrade && (getSnapshotTimeMs(step, context) ?? Infinity) >= lostAtMs,
     setting: getPlannedSettings(step, context).snapshot,
     isLeftToOwner: describeRollbackLimit(getRollbackLimits(step, context)) !== undefined,
-    isLockedOut: findMachinePlan(step.node, context.state())?.isRollbackLockedOut === true,
+    isLockedOut: findMachinePlan(step.machine, context.state())?.isRollbackLockedOut === true,
     lacksChecks: lacksRequiredChecks(step, context),
     isSnapshotOfThisRun: getRollbackSnapshotName(step, context) === getTurnSnapshotName(step, context),
     snapshotAge: getSnapshotAge(step, context),
@@ -113,7 +113,7 @@ export function decideGuestRollback(
 
 /** With `upgrade: command`, a rollback needs a check that has passed before the command. */
 function lacksRequiredChecks(step: MachineStep, context: RunContext): boolean {
-  const machinePlan = context.state().plan?.machines?.find(({ node }) => node === step.node);
+  const machinePlan = context.state().plan?.machines?.find(({ machine }) => machine === step.machine);
   if (machinePlan === undefined || !isCommandOnlyPlan(machinePlan)) return false;
   const passed = getRecordedLists(step, context)['answers'] ?? [];
   return !getConfiguredServiceChecks(step, context).some(({ name }) => passed.includes(name));
@@ -180,12 +180,12 @@ export function createRollbackRefusal(
   const change = step.guest && findGuestChange(context.state(), step.guest.vmid);
   if (change?.kind === 'guest-stopped' && change.rollbackTo !== undefined)
     return new PauseError('check.blocked', {
-      headline: `the interrupted rollback of ${step.node} was not repeated, and only some of its disks may have been rolled back`,
+      headline: `the interrupted rollback of ${step.machine} was not repeated, and only some of its disks may have been rolled back`,
       evidence,
       advice: formatRevertCommand(change),
     });
   return new PauseError('check.blocked', {
-    headline: `${step.node} was not rolled back${context.state().guestRollback === undefined ? ' automatically' : ''}`,
+    headline: `${step.machine} was not rolled back${context.state().guestRollback === undefined ? ' automatically' : ''}`,
     evidence,
     advice,
   });
@@ -198,7 +198,7 @@ export function createRollbackRefusal(
 export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext): readonly Cause[] {
   const name = findKeptSnapshot(step, context);
   // The guest has no known node if it was deleted while the run was paused.
-  if (context.hosts.get(step.node).through === undefined) return [];
+  if (context.hosts.get(step.machine).through === undefined) return [];
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   if (getStepKindWithoutStage(step.kind) === 'drop-snapshot') {
     const own = getTurnSnapshotName(step, context);
@@ -220,7 +220,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   }
   if (name === undefined) return [];
   const kept: Cause = { code: 'copy.kept', copy: name, headline: `snapshot ${name} was kept` };
-  const isSaveBase = findSavedState(step.node, context.state())?.zfs !== undefined;
+  const isSaveBase = findSavedState(step.machine, context.state())?.zfs !== undefined;
   const isUnfinished = findUnfinishedRollback(context.state(), guest.vmid) !== undefined;
   if (isSaveBase && (isUnfinished || isRolledBackToSnapshot(step, context.state()))) return [];
   if (isUnfinished)
@@ -272,8 +272,8 @@ function listRollbackLimitNotes(step: MachineStep, context: RunContext): readonl
 }
 
 /** A guest that fails at a restart which an earlier run has left may be broken by the upgrade of that run. */
-function findSnapshotOfEarlierRun({ node, guest }: MachineStep, context: RunContext): string | undefined {
-  if (getRestartStatus(node, context.state()) === 'waiting') return undefined;
+function findSnapshotOfEarlierRun({ machine, guest }: MachineStep, context: RunContext): string | undefined {
+  if (getRestartStatus(machine, context.state()) === 'waiting') return undefined;
   const config = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest?.vmid)?.config;
   return config?.known === true ? config.value.snapshots?.filter(isSnapshotBeforeUpdate).at(-1) : undefined;
 }

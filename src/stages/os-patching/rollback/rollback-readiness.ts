@@ -63,7 +63,7 @@ export async function assertStoragesCanRollBack(step: MachineStep, context: RunC
 export async function assertRestorePossible(step: MachineStep, context: RunContext): Promise<PossibleRestore> {
   const cluster = await readCurrentCluster(context);
   const guest = findGuest(cluster, step.guest?.vmid);
-  if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
+  if (guest === undefined) throw new UnreadableStateError(`${step.machine} is not in the list of guests`);
   const archive = getRollbackSnapshotName(step, context) ?? '';
   const assessment = await assessRestore(guest, archive, cluster, context.runtime);
   if (assessment.kind === 'possible') return assessment;

@@ -30,7 +30,7 @@ export function listObservedDamage(step: MachineStep, code: PauseCode | undefine
 
 /** Returns true if a step that has just failed has found only damage that an earlier rollback did not repair. */
 export async function isDamageKnownAsUnrelated(step: MachineStep, code: PauseCode | undefined, context: RunContext): Promise<boolean> {
-  const known = (await readRecordBeforeRun(step.node, context))?.unrelatedDamage?.items ?? [];
+  const known = (await readRecordBeforeRun(step.machine, context))?.unrelatedDamage?.items ?? [];
   return isDamageUnchanged(listObservedDamage(step, code, context), known);
 }
 
@@ -45,7 +45,7 @@ export async function concludeGuestFailure(
 
 /** Rejects the update of a broken guest unless a rollback was carried out and has shown that the update was not the cause. */
 async function assignBlame(last: MachineStep, code: PauseCode | undefined, context: RunContext): Promise<FailureConclusion> {
-  if (getGuestsLackingSnapshotSpace(context).has(last.node)) return { notes: [], lackedSnapshotSpace: true };
+  if (getGuestsLackingSnapshotSpace(context).has(last.machine)) return { notes: [], lackedSnapshotSpace: true };
   const rollback = context.state().steps.get(getSiblingStepId(last, 'roll-back'))?.step;
   if (rollback === undefined) return concludeWithoutRollback(last, code, context);
   if (context.state().guestRollback !== undefined) {
@@ -61,7 +61,7 @@ async function assignBlame(last: MachineStep, code: PauseCode | undefined, conte
     const blame =
       last.guest !== undefined && findUnfinishedRollback(context.state(), last.guest.vmid) !== undefined ? { isUpdateBlamed: true } : {};
     return {
-      notes: findDoubt(last.node, context.state()) === undefined ? [] : [toRemark(describeDiscardedWrites(last, context))],
+      notes: findDoubt(last.machine, context.state()) === undefined ? [] : [toRemark(describeDiscardedWrites(last, context))],
       ...blame,
     };
   }
@@ -70,7 +70,7 @@ async function assignBlame(last: MachineStep, code: PauseCode | undefined, conte
   if (isUpdateBlamed) await rejectVersionsOfFailedUpgrade(last, context);
   const notes = [
     describeDiscardedWrites(last, context),
-    `its log from before the rollback is ${formatRunFileLocation(context.state(), buildMachineLogFileName('journal', last.node))}`,
+    `its log from before the rollback is ${formatRunFileLocation(context.state(), buildMachineLogFileName('journal', last.machine))}`,
     ...(isUpdateBlamed ? [] : ['the problem is the same without the update, so the update was not the cause, and nothing was rejected']),
   ].map(toRemark);
   return { notes, isUpdateBlamed, ...(remaining.length === 0 ? {} : { unrelatedDamage: remaining }) };

@@ -61,10 +61,10 @@ export function planGuestRollback(
     Record<'ha-off' | 'ha-on' | 'shut-down' | 'save-state' | 'roll-back' | 'start' | 'prove' | 'drop-snapshot', MachineStepHandler>
   >,
 ): MachineUndoPlan | undefined {
-  const { node, guest } = step;
+  const { machine, guest } = step;
   if (guest === undefined || getRollbackSnapshotName(step, context) === undefined) return undefined;
   const buildStep = (stepWord: keyof typeof handlers, why: string) => ({
-    ...createMachineStep(getStepStageName(step), node, stepWord, handlers[stepWord], why),
+    ...createMachineStep(getStepStageName(step), machine, stepWord, handlers[stepWord], why),
     guest,
   });
   const drop = buildStep('drop-snapshot', 'the snapshot is no longer needed');
@@ -73,7 +73,7 @@ export function planGuestRollback(
   const failedWord = getStepKindWithoutStage(step.kind);
   if (upgradeWords.includes(failedWord) && (firstStarted ?? failedWord) === failedWord && untouchedPauseCodes.includes(code))
     return { steps: [drop], undone: { code: 'turn.undone', headline: 'the guest was not changed', advice: reason.advice } };
-  const logFile = buildMachineLogFileName(failedWord === 'update-app' ? 'update' : 'journal', node);
+  const logFile = buildMachineLogFileName(failedWord === 'update-app' ? 'update' : 'journal', machine);
   const failure = { code, isHostFault, hasUpgradeStarted: firstStarted !== undefined, isVerified: getStatus('prove') === 'done' };
   if (!decideGuestRollback(step, context, { isCausedByUpgrade: isGuestFailureCausedByUpgrade(failure) }).allowed) return undefined;
   const isUnderHa = isGuestUnderHa(step, context);
@@ -178,9 +178,9 @@ const rollBackToSnapshotHandler = defineGuestJobStep(
         }
       );
     },
-    onTimeout: ({ node }, evidence, advice = "check the guest's task log in Proxmox VE", limit) => ({
+    onTimeout: ({ machine }, evidence, advice = "check the guest's task log in Proxmox VE", limit) => ({
       code: 'rejoin.deadline',
-      reason: { headline: `the rollback of ${node} did not finish${formatInTime(limit)}`, evidence, advice },
+      reason: { headline: `the rollback of ${machine} did not finish${formatInTime(limit)}`, evidence, advice },
     }),
   },
 );
@@ -199,7 +199,7 @@ export const startAfterRollbackHandler = defineMachineStep(
         async ({ job }) =>
           (await retryAfterLockRefusal(step, job, context)) ??
           new PauseError('rejoin.deadline', {
-            headline: `${step.node} failed to start`,
+            headline: `${step.machine} failed to start`,
             evidence: job.cause,
             advice: "check the guest's task log in Proxmox VE",
           }),

@@ -18,9 +18,9 @@ import { observeUdpPorts } from '../health/udp-ports.ts';
 const maxUnits = 20;
 
 export async function saveGuestLogs(step: MachineStep, context: RunContext): Promise<void> {
-  const name = buildMachineLogFileName('journal', step.node);
+  const name = buildMachineLogFileName('journal', step.machine);
   try {
-    await saveProgramLog(name, await readFailureLogs(getHostShell(context, step.node), getRecordedLists(step, context)), context);
+    await saveProgramLog(name, await readFailureLogs(getHostShell(context, step.machine), getRecordedLists(step, context)), context);
   } catch (error) {
     if (!isTransientError(error)) throw error;
     // A repeated step may find the guest stopped, and must keep what its first attempt has saved.

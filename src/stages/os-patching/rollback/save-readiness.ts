@@ -56,7 +56,7 @@ function withWait(handler: MachineStepHandler, wait: GuestWait): MachineStepHand
 /** The wait shares its time with the run's other waits for backup jobs. When that is used up, the update is postponed. */
 export function withSaveReadinessBeforeUpdate(snapshot: MachineStepHandler): MachineStepHandler {
   return withWait(snapshot, async (step, guest, context) => {
-    const [plan, settings] = [findMachinePlan(step.node, context.state()), getPlannedSettings(step, context)];
+    const [plan, settings] = [findMachinePlan(step.machine, context.state()), getPlannedSettings(step, context)];
     if (plan === undefined || step.rollbackMode !== 'automatic' || typeof settings.backup !== 'string') return false;
     if ((await predictRollbackSave(guest, settings, context.getClusterState(), context.runtime)).kind !== 'backup') return false;
     const pending = toPendingTurn(plan, context);
@@ -74,7 +74,7 @@ async function waitOrPostpone(step: MachineStep, turn: PendingTurn, context: Run
   if (limitMs === 0) {
     // A snapshot that may already exist is finished, so that the turn's end deletes it.
     if (context.state().steps.get(step.id)?.status === 'in-flight') return false;
-    throw new StepPostponedError('check.blocked', describeLastingBackup(step.node, obstacle));
+    throw new StepPostponedError('check.blocked', describeLastingBackup(step.machine, obstacle));
   }
   await waitForBackupJobs(turn, limitMs, context);
   await waitOrPostpone(step, turn, context);
@@ -97,8 +97,8 @@ export function withSaveReadiness(handler: MachineStepHandler): MachineStepHandl
 }
 
 /** Says which backup has outlasted the wait. */
-export function findSaveBlocker({ node }: MachineStep, { perRun }: RunContext): string | undefined {
-  return perRun.saveBlockerByGuest?.get(node);
+export function findSaveBlocker({ machine }: MachineStep, { perRun }: RunContext): string | undefined {
+  return perRun.saveBlockerByGuest?.get(machine);
 }
 
 /** Only a first attempt waits, because the guest may be stopped by the second. */
@@ -109,11 +109,11 @@ async function waitForOtherBackups(step: MachineStep, guest: GuestFacts, context
     const blocker = await readBlocker(step, guest, context);
     if (blocker === undefined) return { value: undefined };
     const onTimeout = (): void =>
-      void (context.perRun.saveBlockerByGuest ??= new Map<string, string>()).set(step.node, `${blocker} is still running`);
+      void (context.perRun.saveBlockerByGuest ??= new Map<string, string>()).set(step.machine, `${blocker} is still running`);
     return { waitingFor: `${blocker} to finish, so that the guest can be saved`, onTimeout };
   };
   const timeoutMs = Math.min(getRollbackTimeLeftMs(step, context) - shutdownMarginMs, minutesToMs(context.runtime.config.deadlines.drain));
-  const notice = { subject: step.node, afterMs: 0, cleared: 'the guest can be saved, and its rollback continues' };
+  const notice = { subject: step.machine, afterMs: 0, cleared: 'the guest can be saved, and its rollback continues' };
   const createStopError = (): Error => new ProcessStoppedError(step);
   await waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 15_000, notice, createStopError, poll }, context);
   return true;

@@ -87,7 +87,7 @@ async function decideSave(step: MachineStep, context: RunContext): Promise<StepC
 async function planAutomaticSave(step: MachineStep, context: RunContext): Promise<AssessedSave> {
   const cluster = await readCurrentCluster(context);
   const guest = findGuest(cluster, step.guest?.vmid);
-  if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
+  if (guest === undefined) throw new UnreadableStateError(`${step.machine} is not in the list of guests`);
   const target = getRollbackSnapshotName(step, context) ?? '';
   const planned = await planRollbackSave(guest, getPlannedSettings(step, context), cluster, context.runtime, target);
   const save = await checkSaveCoverage(planned, guest, target, cluster, context.runtime);
@@ -113,7 +113,7 @@ function getSave(step: MachineStep, context: RunContext): RollbackSave {
   if (kind === 'snapshot' || kind === 'zfs') return { kind };
   if (kind === 'backup' && typeof storage === 'string' && typeof leftOut === 'object') return { kind, storage, leftOut };
   if (kind === 'none' && typeof why === 'string') return { kind, why };
-  throw new Error(`nothing has decided how ${step.node} is saved`);
+  throw new Error(`nothing has decided how ${step.machine} is saved`);
 }
 
 /** The lock of a resumed step may be that of its own backup, so the wait ends with that backup's time. */
@@ -171,7 +171,7 @@ async function prepareGuest(step: MachineStep, tool: GuestJobTargetAndState, con
   await assertGuestOutsideHa(step, context);
   assertRollbackAllowed(step, context);
   await assertStoragesCanRollBack(step, context);
-  const hasGuestRunSince = (await listStartedSinceSave(step.node, [guest], context.state(), context)).length > 0;
+  const hasGuestRunSince = (await listStartedSinceSave(step.machine, [guest], context.state(), context)).length > 0;
   assertGateOpen({ state: 'made', leftOut: [], hasGuestRunSince }, step, context);
   if (await isGuestStopped(hostShell, guest)) return true;
   // The rollback would cut the power of a guest that has not shut down, too.
@@ -210,7 +210,7 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
             ? await readZfsSaveOfStep(step, context)
             : {};
       const copy = { run, atMs: getStepStartMs(step, context), name: progress.name, state: 'kept', retention, ...place } as const;
-      await (await CopyTracker.open(step.node, context)).record(copy, 'kept');
+      await (await CopyTracker.open(step.machine, context)).record(copy, 'kept');
       return { yes: true, detail: progress.name };
     }
   }
@@ -243,6 +243,6 @@ function createSaveFailure(step: MachineStep, why: string, context: RunContext):
  * @throws PauseError
  */
 export async function assertSavedStateCurrent(step: MachineStep, context: RunContext): Promise<void> {
-  const gap = await findUnsavedData(step.node, locateStepGuest(step, context), context.state(), context);
+  const gap = await findUnsavedData(step.machine, locateStepGuest(step, context), context.state(), context);
   if (gap !== undefined) throw createUnsavedRefusal(step, gap, context);
 }

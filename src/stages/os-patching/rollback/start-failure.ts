@@ -31,7 +31,7 @@ export async function classifyGuestStartFailure(
     areStoragesActive: wereStoragesActive && (await areStoragesActive(step, context)),
   });
   return new PauseError(isDamaged ? 'reboot.deadline' : 'reboot.refused', {
-    headline: `${step.node} was shut down for its restart and failed to start again`,
+    headline: `${step.machine} was shut down for its restart and failed to start again`,
     evidence: cause,
     advice: `check the task log in Proxmox VE, then start the guest manually on ${hostShell.host.name}`,
   });

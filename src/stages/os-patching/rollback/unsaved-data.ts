@@ -59,7 +59,7 @@ export async function listStartedSinceSave(
   state: RunState,
   context: RunContext,
 ): Promise<readonly number[]> {
-  const saving = [...state.steps.values()].find(({ step }) => step.node === title && isStepOfKind(step, 'save-state'))?.step;
+  const saving = [...state.steps.values()].find(({ step }) => step.machine === title && isStepOfKind(step, 'save-state'))?.step;
   const before = saving && getStepRecoveryData(state, saving.id)?.['starts'];
   if (typeof before !== 'object') return [];
   return (await listStartTasks(guests, context)).flatMap(({ upid, vmid }) => (before.includes(upid) ? [] : vmid));

@@ -24,7 +24,7 @@ import { findSavedState } from './retrieval-advice.ts';
 export async function readZfsSaveOfStep(step: MachineStep, context: RunContext): Promise<{ readonly name: string; readonly zfs: ZfsSave }> {
   const [cluster, from] = [await readCurrentCluster(context), getRollbackSnapshotName(step, context) ?? ''];
   const guest = findGuest(cluster, step.guest?.vmid);
-  if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
+  if (guest === undefined) throw new UnreadableStateError(`${step.machine} is not in the list of guests`);
   const volumes = unwrapQueryResultOrThrow(await readResetZfsVolumes(guest, from, cluster, context.runtime.ports.shell));
   return { name: getZfsSaveName(guest.vmid, context.state().run), zfs: { volumes, parts: [{ from, node: guest.node }] } };
 }
@@ -41,7 +41,7 @@ async function discardUnfinishedSave(step: MachineStep, context: RunContext): Pr
  * @returns False if the save is made or being made.
  */
 export async function prepareZfsSave(step: MachineStep, context: RunContext): Promise<boolean> {
-  if (findSavedState(step.node, context.state()) !== undefined || (await hasBackupStarted(step, context))) return false;
+  if (findSavedState(step.machine, context.state()) !== undefined || (await hasBackupStarted(step, context))) return false;
   await discardUnfinishedSave(step, context);
   return true;
 }
@@ -61,7 +61,7 @@ export async function readZfsSaveProgress(step: MachineStep, limitMs: number, co
   const tooSlow = { kind: 'failed', failure: { code: 'too-slow', why: `that took more than ${formatDuration(limitMs)}` } } as const;
   switch (job.kind) {
     case 'absent':
-      if (findSavedState(step.node, context.state()) !== undefined) return { kind: 'made', name };
+      if (findSavedState(step.machine, context.state()) !== undefined) return { kind: 'made', name };
       if (!isLate) return { kind: 'absent' };
       await discardUnfinishedSave(step, context);
       return tooSlow;

@@ -48,10 +48,10 @@ export interface SavedGuest extends Pick<GuestFacts, 'kind' | 'vmid' | 'node'> {
 
 export async function listSavedStateNotes(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const cluster = context.getClusterState();
-  const [saved, known] = [findSavedState(step.node, context.state()), findGuest(cluster, step.guest?.vmid)];
+  const [saved, known] = [findSavedState(step.machine, context.state()), findGuest(cluster, step.guest?.vmid)];
   if (saved?.name === undefined || known === undefined) return [];
   const { name, backup } = saved;
-  const facts = { ...known, node: backup?.node ?? context.hosts.get(step.node).through?.node.name ?? known.node };
+  const facts = { ...known, node: backup?.node ?? context.hosts.get(step.machine).through?.node.name ?? known.node };
   const site = { cluster, shell: context.runtime.ports.shell };
   const { retrieval, cleanUp } = await adviseOnRetrieval({ ...saved, name }, { ...facts, facts }, site);
   const lacks = backup === undefined || backup.leftOut.length === 0 ? '' : `, without ${formatShortList(backup.leftOut)}`;

@@ -48,7 +48,7 @@ export async function readSnapshotLeftovers(
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function repairSnapshotLeftovers(
-  { id, node }: MachineStep,
+  { id, machine }: MachineStep,
   { hostShell, unit, guest, job }: GuestJobTargetAndState,
   name: string,
   leftovers: SnapshotLeftovers,
@@ -61,12 +61,12 @@ export async function repairSnapshotLeftovers(
   if (context.getClusterState().membership.kind !== 'lone' && !(await runQuery(hostShell, quorumQuery)).quorate)
     return { yes: false, evidence: `${host} has no quorum yet` };
   const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find((other) => other.id === `${guest.vmid}`);
-  if (task !== undefined) return { yes: false, evidence: `another task is running for ${node} (${task.type} on ${task.node})` };
+  if (task !== undefined) return { yes: false, evidence: `another task is running for ${machine} (${task.type} on ${task.node})` };
   const { ownLock, repair } = leftovers;
   const cause = `a snapshot operation on ${host} did not finish`;
   const what =
     ownLock === undefined ? `left ${name} incomplete; deleting it` : `left the guest locked (${ownLock}); removing the stale lock`;
-  await context.record({ type: 'warned', subject: node, headline: `${cause} and ${what}`, advice: '' });
+  await context.record({ type: 'warned', subject: machine, headline: `${cause} and ${what}`, advice: '' });
   await startSystemdJob(hostShell, unit, repairSnapshotArgv(guest, name, repair));
   tried.add(id);
   return { yes: false, evidence: `${host} is repairing the snapshot` };
@@ -113,7 +113,7 @@ export async function recoverUnfinishedRollback(
   const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
   if (repair !== undefined || job.kind !== 'failed') return repair;
   await closeRefusedRollback(step, context);
-  const headline = `${step.node} could not be rolled back to its snapshot`;
+  const headline = `${step.machine} could not be rolled back to its snapshot`;
   if (findUnfinishedRollback(context.state(), guest.vmid) === undefined)
     throw new PauseError('rejoin.deadline', { headline, evidence: job.cause, advice: "check the guest's task log in Proxmox VE" });
   throw new PauseError('rejoin.deadline', {
@@ -146,7 +146,7 @@ async function prepareRepeatedRollback(
     const change = { ...buildStoppedChange(locateStepGuest(step, context)), rollbackTo: name, ...disks };
     await context.record({ type: 'change.made', change });
     throw new PauseError('rejoin.deadline', {
-      headline: `${step.node} stays stopped, because its rollback has removed a disk that proxroll does not recreate`,
+      headline: `${step.machine} stays stopped, because its rollback has removed a disk that proxroll does not recreate`,
       evidence: `${listRemovedDisks(change).join(', ')} exists only as snapshot ${name}`,
       advice: rich`do not delete any of its snapshots; once the storage has room for that disk, ${formatRollbackCompletion(change, name)}`,
     });
@@ -159,11 +159,11 @@ async function prepareRepeatedRollback(
     if (missing.length === 0) return { yes: false, evidence: verdict.why, advice, afterMs: storagePollMs };
     const evidence = `${missing.join(', ')} exists only as snapshot ${name}, and cannot be recreated while ${verdict.why}`;
     const adviceForDisks = rich`do not delete that snapshot; ${advice}; without these commands, the next run does the same`;
-    if (isNews) await context.record({ type: 'warned', subject: step.node, headline: evidence, advice, isWait: true });
+    if (isNews) await context.record({ type: 'warned', subject: step.machine, headline: evidence, advice, isWait: true });
     return { yes: false, evidence, advice: adviceForDisks, afterMs: storagePollMs };
   }
   if (missing.length === 0) return undefined;
-  await recreateDisks(step.node, missing, name, hostShell, context);
+  await recreateDisks(step.machine, missing, name, hostShell, context);
   await recordMissingDisks(step, name, [], context);
   // The last attempt may have failed only for the missing disk.
   context.perRun.stepsWithSnapshotRepair?.delete(step.id);

@@ -18,6 +18,6 @@ export function getGuestsLackingSnapshotSpace({ perRun }: RunContext): Set<strin
 export async function findEarlierSnapshotShortage(record: MachineRecord | undefined, store: StateStore): Promise<SkipReason | undefined> {
   if (record?.lastTurn?.result !== 'failed-unchanged') return undefined;
   const stored = await readRun(store, record.lastTurn.run);
-  const turn = stored.readable ? stored.state.nodesDone.find(({ node }) => node === record.title) : undefined;
+  const turn = stored.readable ? stored.state.nodesDone.find(({ machine }) => machine === record.title) : undefined;
   return turn?.lackedSnapshotSpace === true ? { why: 'its storage had no room for the last one' } : undefined;
 }

@@ -67,7 +67,7 @@ export const takeSnapshotHandler = defineGuestJobStep(
       if (progress.kind === 'working') return progress.result;
       if (progress.kind === 'made') return { yes: true, detail: progress.name };
       const log = tool.job.kind === 'failed' ? tool.job.log : '';
-      if (lacksSnapshotSpace(log)) getGuestsLackingSnapshotSpace(context).add(step.node);
+      if (lacksSnapshotSpace(log)) getGuestsLackingSnapshotSpace(context).add(step.machine);
       throw createSnapshotFailure(step, progress.failure.why, lacksSnapshotSupport(log));
     },
     onTimeout: createPauseOnTimeoutHandler(
@@ -78,9 +78,9 @@ export const takeSnapshotHandler = defineGuestJobStep(
   },
 );
 
-function createSnapshotFailure({ node }: MachineStep, evidence: string, isUnsupported: boolean): PauseError {
+function createSnapshotFailure({ machine }: MachineStep, evidence: string, isUnsupported: boolean): PauseError {
   return new PauseError('protect.failed', {
-    headline: `the snapshot of ${node} failed, so the guest was not patched`,
+    headline: `the snapshot of ${machine} failed, so the guest was not patched`,
     evidence,
     advice: isUnsupported
       ? 'move its disks to a storage that supports snapshots, or remove snapshot: true from the configuration'
@@ -98,7 +98,7 @@ export async function planFailedSnapshotCleanUp(
   { reason }: Pick<PauseError, 'reason'>,
   context: RunContext,
 ): Promise<MachineUndoPlan | undefined> {
-  const { id, kind, node, guest } = step;
+  const { id, kind, machine, guest } = step;
   if (guest === undefined || getStepKindWithoutStage(kind) !== 'snapshot' || context.state().steps.get(id)?.status !== 'in-flight')
     return undefined;
   const { hostShell } = getShellOnNodeHostingGuest(step, context);
@@ -106,7 +106,7 @@ export async function planFailedSnapshotCleanUp(
   if (names.known && !names.value.includes(getTurnSnapshotName(step, context))) return undefined;
   const drop = createMachineStep(
     getStepStageName(step),
-    node,
+    machine,
     'drop-snapshot',
     deleteSnapshotHandler,
     'removing what the failed snapshot has left',
@@ -145,7 +145,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({
         type: 'warned',
-        subject: step.node,
+        subject: step.machine,
         headline: `snapshot ${name} could not be deleted${locked}: ${job.kind === 'failed' ? job.cause : `see the guest's task log in Proxmox VE`}`,
         advice: rich`delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
       });
@@ -161,13 +161,13 @@ export const deleteSnapshotHandler = defineGuestJobStep(
 
 /** @throws PauseError if the guest's earlier snapshots still cannot be deleted. */
 async function assertNoSnapshotPileUp(step: MachineStep, context: RunContext): Promise<void> {
-  const tracker = await CopyTracker.open(step.node, context);
+  const tracker = await CopyTracker.open(step.machine, context);
   if (findCopyPileUp(tracker.list(), undefined) === undefined) return;
   await identifySnapshots(tracker, getShellOnNodeHostingGuest(step, context));
   const { why, remedy = '' } = findCopyPileUp(tracker.list(), undefined) ?? {};
   if (why === undefined) return;
   throw new PauseError('protect.failed', {
-    headline: `${step.node} got no snapshot, so it was not patched`,
+    headline: `${step.machine} got no snapshot, so it was not patched`,
     evidence: why,
     advice: remedy,
   });

@@ -18,7 +18,7 @@ export async function keepSnapshotForTpm(
   if (snapshots.length === 1)
     await context.record({
       type: 'warned',
-      subject: step.node,
+      subject: step.machine,
       headline: `snapshot ${name} stays until the next one, because Proxmox VE keeps the newest snapshot of a running VM with a TPM on this storage`,
       advice: rich`to free its space earlier, shut the VM down, then on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, { kind: 'none' })}`,
     });

@@ -34,8 +34,8 @@ export const freeSpaceHandler: MachineStepHandler = defineMachineStep(
   { deadlineKeys: ['fetch'], attempts: 'fetch', usuallyS: 5, work: 'cleaning up', awaited: 'free disk space' },
   {
     run: (step, _memo, context) => emptyAptCacheIfAllowed(step, context),
-    probe: async ({ node }, _memo, context) => {
-      const full = findFullFileSystem(await runQuery(getHostShell(context, node), packageDiskSpaceQuery), context.runtime.config.limits);
+    probe: async ({ machine }, _memo, context) => {
+      const full = findFullFileSystem(await runQuery(getHostShell(context, machine), packageDiskSpaceQuery), context.runtime.config.limits);
       // Another process may hold apt's lock, and ZFS frees space with a delay.
       return full === undefined ? { yes: true } : { yes: false, evidence: full.why, again: true, afterMs: 30_000 };
     },
@@ -50,7 +50,7 @@ export const freeSpaceHandler: MachineStepHandler = defineMachineStep(
 async function emptyAptCacheIfAllowed(step: MachineStep, context: RunContext): Promise<void> {
   const { config, ports } = context.runtime;
   if (!allowsDeletingDownloads(getGuestCleanUpMode(config)) || findNodeHoldForStep(step, context.getClusterState()) !== undefined) return;
-  const hostShell = getHostShell(context, step.node);
+  const hostShell = getHostShell(context, step.machine);
   const results = await runQueries(hostShell, { keepsDownloads: keepsDownloadsQuery, hold: holdFilesQuery(config.hold_paths) });
   const { keepsDownloads, hold } = unwrapQueryResultOrThrow(combineQueryResults(results));
   if (!keepsDownloads && findActiveHold(hold, ports.clock.now()) === 'none') await runCommandOrThrow(hostShell, aptCleanCommand());

@@ -30,10 +30,10 @@ import { getShellOnNodeHostingGuest, defineMachineStep } from '../machine/define
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
-async function continueWithoutAgent({ node }: MachineStep, why: string, advice: RichText, context: RunContext) {
+async function continueWithoutAgent({ machine }: MachineStep, why: string, advice: RichText, context: RunContext) {
   await context.record({
     type: 'warned',
-    subject: node,
+    subject: machine,
     headline: `the guest agent could not be set up: ${why}`,
     advice,
     isAgentGivenUp: true,
@@ -41,30 +41,30 @@ async function continueWithoutAgent({ node }: MachineStep, why: string, advice: 
   return { yes: true, detail: 'none' } as const;
 }
 
-function hasGivenUpOnAgent({ node }: MachineStep, context: RunContext): boolean {
-  return context.state().warnings.some(({ subject, isAgentGivenUp }) => subject === node && isAgentGivenUp === true);
+function hasGivenUpOnAgent({ machine }: MachineStep, context: RunContext): boolean {
+  return context.state().warnings.some(({ subject, isAgentGivenUp }) => subject === machine && isAgentGivenUp === true);
 }
 
-function isAgentInstalled({ node }: MachineStep, context: RunContext): Promise<boolean> {
-  return runQuery(getHostShell(context, node), guestAgentInstalledQuery);
+function isAgentInstalled({ machine }: MachineStep, context: RunContext): Promise<boolean> {
+  return runQuery(getHostShell(context, machine), guestAgentInstalledQuery);
 }
 
 const stepTraits = { ...propertiesByStepKind.upgrade, awaited: 'the guest agent to be set up', usuallyS: 20 };
 
 export const installGuestAgentHandler = defineMachineStep(stepTraits, {
-  run: async ({ node }, _memo, context) => {
-    const hostShell = getHostShell(context, node);
+  run: async ({ machine }, _memo, context) => {
+    const hostShell = getHostShell(context, machine);
     if (!(await runQuery(hostShell, guestAgentInstalledQuery)))
       await startSystemdJob(hostShell, upgradeUnitName(context.state().run), aptInstallArgv(guestAgentPackage));
   },
   probe: async (step, _memo, context) => {
-    const [hostShell, unit] = [getHostShell(context, step.node), upgradeUnitName(context.state().run)];
+    const [hostShell, unit] = [getHostShell(context, step.machine), upgradeUnitName(context.state().run)];
     const job = await readSystemdJobState(hostShell, unit);
-    if (job.kind === 'working') return buildJobStillRunningResult(unit, step.node);
+    if (job.kind === 'working') return buildJobStillRunningResult(unit, step.machine);
     if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
     if (await runQuery(hostShell, guestAgentInstalledQuery)) return { yes: true };
     if (job.kind !== 'failed') return { yes: false, evidence: `${guestAgentPackage} is not installed`, again: true };
-    if (job.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.node, job.failure.by);
+    if (job.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.machine, job.failure.by);
     return continueWithoutAgent(step, job.cause, rich`in the VM: ${cmd`apt install ${guestAgentPackage}`}`, context);
   },
   onTimeout: createPauseOnTimeoutHandler(

@@ -40,7 +40,7 @@ export async function releaseContainerFromHa(step: MachineStep, context: RunCont
   if (isRestartRequested(step, context) && findIgnoredChange(step, context) !== undefined) return;
   const createRefusal = (evidence: string): PauseError =>
     new PauseError('reboot.refused', {
-      headline: `${step.node} could not be taken out of HA for its restart`,
+      headline: `${step.machine} could not be taken out of HA for its restart`,
       evidence,
       advice: rich`check the HA manager: ${cmd`ha-manager status`}`,
     });

@@ -7,10 +7,10 @@ export function withPartialUpgradeResult(handler: MachineStepHandler, driver: Pa
   return {
     ...handler,
     readPartialResult: async (step, _remembered, context) => {
-      const { node, set } = step;
+      const { machine, set } = step;
       if (set === undefined) return undefined;
       await refreshMachineConnectionTarget(step, context);
-      return driver.readPartialUpgrade(node, set, context);
+      return driver.readPartialUpgrade(machine, set, context);
     },
   };
 }

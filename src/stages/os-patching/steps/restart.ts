@@ -43,15 +43,15 @@ const haStartAttemptsMs = 3 * 60_000;
  */
 async function readGuestBootId(step: MachineStep, context: RunContext): Promise<string> {
   try {
-    return await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery);
+    return await runQuery(getHostShell(context, step.machine), bootIdAndPid1StartTimeQuery);
   } catch (error) {
-    if (!(error instanceof ShellError) || getUnresponsiveHostName(error) !== step.node) throw error;
+    if (!(error instanceof ShellError) || getUnresponsiveHostName(error) !== step.machine) throw error;
     const waitedMs = measureAge(readTimeline(context), getStepStartMs(step, context)).ms;
     if (waitedMs >= haStartAttemptsMs) await assertHaHasNotGivenUp(step, context);
     if (!isLastChanceForRollback(step, context)) throw error;
     const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
     if (((await readGuestUptimeS(hostShell, guest)) ?? 0) * 1000 < minutesToMs(context.runtime.config.deadlines.rejoin)) throw error;
-    throw new PauseError('reboot.deadline', describeNotBack(step.node, error.message));
+    throw new PauseError('reboot.deadline', describeNotBack(step.machine, error.message));
   }
 }
 
@@ -63,9 +63,9 @@ function describeNotBack(machine: string, evidence: string): PauseReason {
  * Checks whether a machine that is not a guest has rebooted. The reboot is triggered by a systemd timer with a delay of half a second, so
  * that the command that requests it can return first. The reboot is not requested again while that timer exists.
  */
-async function probeSelfReboot({ node }: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {
+async function probeSelfReboot({ machine }: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {
   const unit = rebootUnitName(context.state().run);
-  const { now, stopping, ...order } = await runQueries(getHostShell(context, node), {
+  const { now, stopping, ...order } = await runQueries(getHostShell(context, machine), {
     now: bootIdAndPid1StartTimeQuery,
     stopping: isShuttingDownQuery,
     timer: unitStateQuery(`${unit}.timer`),
@@ -80,7 +80,7 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
 /** A request does not count as failed if the machine reboots: its answer may have been lost, or an earlier request may have arrived. */
 async function requestSelfReboot(step: MachineStep, start: string, context: RunContext): Promise<void> {
   try {
-    await scheduleReboot(getHostShell(context, step.node), context.state().run);
+    await scheduleReboot(getHostShell(context, step.machine), context.state().run);
   } catch (error) {
     if (!isTransientError(error) || 'again' in (await probeSelfReboot(step, start, context))) throw error;
   }
@@ -110,7 +110,7 @@ function probeGuestRestart(step: MachineStep, start: string, context: RunContext
       return command === 'start'
         ? classifyGuestStartFailure(step, job, context)
         : new PauseError('reboot.refused', {
-            headline: `${step.node} could not be restarted`,
+            headline: `${step.machine} could not be restarted`,
             evidence: job.cause,
             advice: `check whether the guest is running, then restart it manually on ${guest.node}`,
           });
@@ -130,7 +130,7 @@ export const restartMachineHandler = defineMachineStep(
   },
   {
     remember: async (step, context) => {
-      const bootId = await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery);
+      const bootId = await runQuery(getHostShell(context, step.machine), bootIdAndPid1StartTimeQuery);
       const before = getListRecordedBeforePatching(step, 'start', context)?.[0] ?? bootId;
       // The guest may have been restarted since its upgrade because its node rebooted or lost power. In that case, another restart is
       // unnecessary.
@@ -141,7 +141,7 @@ export const restartMachineHandler = defineMachineStep(
     preparesFirst: isHaContainer,
     run: async (step, { start }, context) => {
       const hasRestarted = async (): Promise<boolean> =>
-        (await wrapQueryErrorAsStepNotStarted(runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery))) !== start;
+        (await wrapQueryErrorAsStepNotStarted(runQuery(getHostShell(context, step.machine), bootIdAndPid1StartTimeQuery))) !== start;
       if (await hasRestarted()) return;
       if (step.guest === undefined) return requestSelfReboot(step, start, context);
       if (isHaContainer(step, context)) {
@@ -156,6 +156,6 @@ export const restartMachineHandler = defineMachineStep(
     probe: (step, { start }, context) =>
       step.guest === undefined ? probeSelfReboot(step, start, context) : probeGuestRestart(step, start, context),
     pollMs: 2000,
-    onTimeout: ({ node }, evidence) => ({ code: 'reboot.deadline', reason: describeNotBack(node, evidence) }),
+    onTimeout: ({ machine }, evidence) => ({ code: 'reboot.deadline', reason: describeNotBack(machine, evidence) }),
   },
 );

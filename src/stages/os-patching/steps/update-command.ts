@@ -68,16 +68,16 @@ export const runUpdateCommandHandler = defineMachineStep(
       if (command === undefined) return;
       const pins = await wrapQueryErrorAsStepNotStarted(readAptPins(step, context));
       const job = { run: context.state().run, command, timeoutS: context.runtime.config.deadlines.update * 60, pins };
-      await runCommandOrThrow(getHostShell(context, step.node), startUpdateJobCommand(job, getJobsFolder(memo)));
+      await runCommandOrThrow(getHostShell(context, step.machine), startUpdateJobCommand(job, getJobsFolder(memo)));
     },
     probe: async (step, baseline, context) => {
-      const { node } = step;
+      const { machine } = step;
       const query = updateJobStateQuery(context.state().run, getJobsFolder(baseline), createOutputMask(step, context));
-      const job = await runQuery(getHostShell(context, node), query);
-      if (job.kind === 'working') return { yes: false, evidence: `the update command is still running on ${node}` };
+      const job = await runQuery(getHostShell(context, machine), query);
+      if (job.kind === 'working') return { yes: false, evidence: `the update command is still running on ${machine}` };
       if (job.kind === 'blocked')
         throw new PauseError('check.blocked', {
-          headline: `the update command of ${node} was not started`,
+          headline: `the update command of ${machine} was not started`,
           evidence: 'the update command of an earlier run is still running',
           advice: (retry) => rich`wait until it has finished or timed out, then: ${retry}`,
         });
@@ -88,7 +88,7 @@ export const runUpdateCommandHandler = defineMachineStep(
         ? 'it was edited, or a new version of proxroll changed its recipe,'
         : 'it was changed or removed';
       const what = `the update command was not run, because ${change} after the plan was made`;
-      await recordRemainingWork(node, what, formatMachineRetryCommand(node, context.state()), context);
+      await recordRemainingWork(machine, what, formatMachineRetryCommand(machine, context.state()), context);
       return endWith('not run');
     },
     pollMs: 2000,
@@ -104,12 +104,12 @@ type UpdateCommandMemo = RejectionBaseline & { readonly hasVolatileVar?: true };
 
 /** @throws PauseError if the machine is on hold, or the list of rejections is damaged. */
 async function prepareUpdateCommand(step: MachineStep, context: RunContext): Promise<UpdateCommandMemo> {
-  if (step.packageManager !== 'other') return prepareInstallation(step.node, findStepDriver(step)?.installedQuery, context);
-  const { hold, system } = await runQueries(getHostShell(context, step.node), {
+  if (step.packageManager !== 'other') return prepareInstallation(step.machine, findStepDriver(step)?.installedQuery, context);
+  const { hold, system } = await runQueries(getHostShell(context, step.machine), {
     hold: holdFilesQuery(context.runtime.config.hold_paths),
     system: osReleaseOrDefaultQuery,
   });
-  assertMachineNotOnHold(step.node, hold, context);
+  assertMachineNotOnHold(step.machine, hold, context);
   return isHomeAssistantOs(unwrapQueryResultOrThrow(system)) ? { hasVolatileVar: true } : {};
 }
 
@@ -129,9 +129,9 @@ async function readRejectedInstallsOfCommand(
   context: RunContext,
 ): Promise<readonly InstalledVersion[]> {
   if (baseline.rejections === undefined) return [];
-  const shell = getHostShell(context, step.node);
+  const shell = getHostShell(context, step.machine);
   const pins = unwrapQueryResultOrThrow(
-    await readWithheldVersions(findMachinePlan(step.node, context.state())?.set ?? emptyPackageSet, shell),
+    await readWithheldVersions(findMachinePlan(step.machine, context.state())?.set ?? emptyPackageSet, shell),
   );
   return readRejectedInstalls({ shell, pins, installedQuery: findStepDriver(step)?.installedQuery }, [baseline]);
 }
@@ -175,8 +175,8 @@ async function reportEndedJob(
   baseline: UpdateCommandMemo,
   context: RunContext,
 ): Promise<StepProbeResult> {
-  const { node } = step;
-  const logFile = buildMachineLogFileName('update', node);
+  const { machine } = step;
+  const logFile = buildMachineLogFileName('update', machine);
   await saveProgramLog(logFile, job.output.map((line) => `${line}\n`).join(''), context);
   const verdict = judgeUpdateCommand(job, findUnchangedCommand(step, context));
   const output = summarizeOutput(job.output);
@@ -194,7 +194,7 @@ async function reportEndedJob(
   if (verdict.kind === 'unchanged') return endWith('unchanged');
   // A recipe has been removed from the machine, so only another run can repeat it.
   const advice = usesRecipe(step, context)
-    ? rich`see ${log} and fix the cause, then: ${formatMachineRetryCommand(node, context.state())}`
+    ? rich`see ${log} and fix the cause, then: ${formatMachineRetryCommand(machine, context.state())}`
     : `see ${log}, and run the command by hand`;
   if (verdict.kind === 'failed') {
     const goesOn = canRollBack || (job.kind !== 'interrupted' && (await isKnownHarmlessFailure(step, context)));
@@ -206,27 +206,27 @@ async function reportEndedJob(
       : job.kind === 'exited' && job.exitCode === temporaryFailureExitCode
         ? rich`later runs try again; if this lasts, ${advice}`
         : advice;
-  await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, remedy, context);
+  await recordRemainingWork(machine, `the update command declined to update (${verdict.why}; ${output})`, remedy, context);
   return endWith(verdict.kind);
 }
 
 /** A machine with half-installed packages may not boot. */
-async function isKnownHarmlessFailure({ node, packageManager = 'apt' }: MachineStep, context: RunContext): Promise<boolean> {
-  if (!hasSurvivedFailedCommand(await readRecordBeforeRun(node, context))) return false;
+async function isKnownHarmlessFailure({ machine, packageManager = 'apt' }: MachineStep, context: RunContext): Promise<boolean> {
+  if (!hasSurvivedFailedCommand(await readRecordBeforeRun(machine, context))) return false;
   // If the command is what upgrades the system, nothing shows that it has not stopped halfway.
   if (packageManager === 'other') return false;
-  return (await packageManagerDrivers[packageManager].hasHalfInstalledPackages?.(getHostShell(context, node))) !== true;
+  return (await packageManagerDrivers[packageManager].hasHalfInstalledPackages?.(getHostShell(context, machine))) !== true;
 }
 
 async function reportFailure(
-  { node }: MachineStep,
+  { machine }: MachineStep,
   evidence: string,
   advice: RichText,
   goesOn: boolean,
   context: RunContext,
 ): Promise<StepProbeResult> {
-  if (!goesOn) throw new PauseError('upgrade.failed', { headline: `the update command of ${node} failed`, evidence, advice });
-  await recordRemainingWork(node, `the update command failed (${evidence})`, advice, context);
+  if (!goesOn) throw new PauseError('upgrade.failed', { headline: `the update command of ${machine} failed`, evidence, advice });
+  await recordRemainingWork(machine, `the update command failed (${evidence})`, advice, context);
   return endWith('failed');
 }
 

@@ -62,7 +62,7 @@ async function readGuestLock(step: MachineStep, context: RunContext): Promise<st
   if (step.guest === undefined) return undefined;
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const status = await runQuery(hostShell, guestStatusQuery(guest));
-  if (status.kind === 'not-here') throw new UnreadableStateError(`${step.node} is migrating to another node`);
+  if (status.kind === 'not-here') throw new UnreadableStateError(`${step.machine} is migrating to another node`);
   return status.lock;
 }
 
@@ -88,11 +88,11 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
       probe: async (step, before: MachineHealthBaseline, context) => {
         const { services = [], ports = [], containers = [], addresses = [] } = before;
         const lock = await readGuestLock(step, context);
-        if (lock !== undefined) return { yes: false, evidence: `${step.node} is locked (${lock})` };
+        if (lock !== undefined) return { yes: false, evidence: `${step.machine} is locked (${lock})` };
         // Before a DNS server is upgraded, another name server must be responding, because the upgrade may restart the DNS service.
         const verdict = assessMachineDowntime(isDnsServer({ ports }) ? [await readAlternativeDnsServers(addresses, context)] : []);
         if (verdict.kind !== 'proceed') {
-          limitWaitForNameServer(step.node, verdict, context);
+          limitWaitForNameServer(step.machine, verdict, context);
           return { yes: false, evidence: verdict.why };
         }
         const { answers = [] } = getRecordedLists(step, context);
@@ -100,7 +100,7 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
         for (const { name } of failing)
           await context.record({
             type: 'warned',
-            subject: step.node,
+            subject: step.machine,
             headline: `the check ${name} was already failing before the upgrade`,
             advice: 'check the service, or correct the check in the configuration',
           });
@@ -124,7 +124,7 @@ const concludeTurn: OnDifference = (step, verdict, context) =>
 
 /** The administrator may take the update back, and the next run must not repeat it then. */
 async function rejectUpdateIfTakenBack(step: MachineStep, context: RunContext): Promise<void> {
-  if (!hasMachineUndoStarted(step.node, context)) await rejectVersionsOfFailedUpgrade(step, context, true);
+  if (!hasMachineUndoStarted(step.machine, context)) await rejectVersionsOfFailedUpgrade(step, context, true);
 }
 
 const recordDoubt: OnDifference = async (step, { evidence }, context) => {
@@ -142,16 +142,16 @@ async function recordDoubtIfPoolHasFault(step: MachineStep, fault: PoolFault | u
 }
 
 async function recordDoubtOnce(
-  { node, guest }: MachineStep,
+  { machine, guest }: MachineStep,
   headline: string,
   fault: PoolFault | undefined,
   context: RunContext,
 ): Promise<void> {
-  const advice = rich`${fault === undefined ? '' : rich`${fault.remedy}; then `}${formatDoubtAdvice(`${guest?.vmid ?? node}`)}`;
-  if (findDoubt(node, context.state()) === undefined)
+  const advice = rich`${fault === undefined ? '' : rich`${fault.remedy}; then `}${formatDoubtAdvice(`${guest?.vmid ?? machine}`)}`;
+  if (findDoubt(machine, context.state()) === undefined)
     await context.record({
       type: 'warned',
-      subject: node,
+      subject: machine,
       headline,
       advice,
       isDoubt: true,
@@ -163,7 +163,7 @@ async function recordDoubtOnce(
 const failTurn: OnDifference = async (step, verdict, context) => {
   const code = verdict.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
   const reason = { ...describeRegression(step, verdict.evidence.join('; ')), symptoms: verdict.evidence };
-  const advice = adviseOnShares(step.node, verdict.lostShares, listSharesMissedAtStart(step.node, context.state()));
+  const advice = adviseOnShares(step.machine, verdict.lostShares, listSharesMissedAtStart(step.machine, context.state()));
   if (advice !== undefined) {
     await rejectUpdateIfTakenBack(step, context);
     throw new PauseError('check.blocked', { ...reason, advice: rich`${advice}; otherwise ${reason.advice}` });
@@ -183,11 +183,11 @@ function adviseOnShares(machine: string, lost: readonly string[], missedAtStart:
  * Handles a guest that is unhealthy after its upgrade and whose restart was postponed until its node reboots. A restart may repair the
  * guest, so the guest's remaining steps, including the restart, run immediately.
  */
-const finishTurnNow: OnDifference = async ({ node }, { evidence }, context) => {
+const finishTurnNow: OnDifference = async ({ machine }, { evidence }, context) => {
   await context.record({
     type: 'steps.planned',
-    wave: buildWaveName('after', node),
-    steps: getMachinePatchSteps(node, context.state()).rest,
+    wave: buildWaveName('after', machine),
+    steps: getMachinePatchSteps(machine, context.state()).rest,
   });
   return { yes: true, detail: `${evidence.join('; ')}, so the guest is restarted now instead of when its node reboots` };
 };
@@ -232,7 +232,7 @@ async function probeHealth(
   const { observation, comparison: found } = await readHealth(step, baseline, 'turn', context, extra);
   const comparison = progress.afterHooks === 'failed' ? excuseByFailedHook(found) : found;
   const isQuiet = listHealthProblems(comparison).length === 0 && (progress.verdict?.evidence.length ?? 0) === 0;
-  const startup = isQuiet ? { isBooting: false, jobs: [] } : await observeStartup(getHostShell(context, step.node));
+  const startup = isQuiet ? { isBooting: false, jobs: [] } : await observeStartup(getHostShell(context, step.machine));
   const hasRestarted = observation.lists['start']?.[0] !== baseline['start']?.[0];
   if (comparison.lostShares.length > 0 && hasRestarted && !startup.isBooting && progress.hasTriedMounts !== true)
     return mountSharesAndVerifyAgain(step, comparison.lostShares, context);
@@ -282,8 +282,8 @@ async function probeHealth(
 async function mountSharesAndVerifyAgain(step: MachineStep, shares: readonly string[], context: RunContext): Promise<StepProbeResult> {
   const { clock } = context.runtime.ports;
   const [progress, beganMs] = [getVerificationProgress(step, context), clock.elapsed()];
-  const connect = () => Promise.resolve(getHostShell(context, step.node));
-  await mountMissedShares(step.node, [{ title: step.node, shares, connect }], context);
+  const connect = () => Promise.resolve(getHostShell(context, step.machine));
+  await mountMissedShares(step.machine, [{ title: step.machine, shares, connect }], context);
   progress.hasTriedMounts = true;
   progress.uncountedMs += clock.elapsed() - beganMs;
   progress.verdict = undefined;
@@ -301,7 +301,7 @@ function admitNextRestart(step: MachineStep, context: RunContext): void {
     listTurnSteps(machine, context.state())
       .slice(0, 1)
       .flatMap((first) => getRecordedLists(first, context)['ports'] ?? []);
-  context.perRun.restartQueue?.markBackInService(step.node, (other) => mayOfferSameService(listPorts(step.node), listPorts(other)));
+  context.perRun.restartQueue?.markBackInService(step.machine, (other) => mayOfferSameService(listPorts(step.machine), listPorts(other)));
 }
 
 /** A backup may freeze or stop its guest, so what is missing during a lock proves nothing. Returns `undefined` if there is no lock. */
@@ -314,15 +314,15 @@ async function restartVerificationAfterLock(step: MachineStep, context: RunConte
   return { yes: false, evidence: 'the guest was locked, and is checked again', alsoMs: progress.uncountedMs + verdictMarginMs };
 }
 
-async function warnOfNotAutostarted({ node }: MachineStep, gone: readonly string[], context: RunContext): Promise<void> {
+async function warnOfNotAutostarted({ machine }: MachineStep, gone: readonly string[], context: RunContext): Promise<void> {
   if (gone.length === 0) return;
   const headline = `some services or mounts did not come back after patching, but are not configured to start at boot: ${gone.join('; ')}`;
-  await context.record({ type: 'warned', subject: node, headline, advice: 'start them by hand if you need them' });
+  await context.record({ type: 'warned', subject: machine, headline, advice: 'start them by hand if you need them' });
 }
 
-function describeRegression({ node }: MachineStep, evidence: string): PauseReason {
+function describeRegression({ machine }: MachineStep, evidence: string): PauseReason {
   return {
-    headline: `${node} was patched, but is not working as it did before`,
+    headline: `${machine} was patched, but is not working as it did before`,
     evidence,
     advice: rich`check the log on the machine: ${cmd`journalctl -b -e`}`,
   };

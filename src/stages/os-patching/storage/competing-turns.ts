@@ -94,11 +94,11 @@ async function readSnapshotBytes({ plan, guest }: GuestTurn, cluster: ClusterSta
 /** A turn counts as the largest possible one if its writes cannot be predicted, or if its upgrade began before it was estimated. */
 async function estimateWriteBytes({ plan, guest }: GuestTurn, cluster: ClusterState, context: RunContext): Promise<number> {
   const estimates = (context.perRun.writeBytesByGuest ??= new Map<string, number>());
-  const known = estimates.get(plan.node);
+  const known = estimates.get(plan.machine);
   if (known !== undefined) return known;
   if (hasUpgradeBegun(plan, context) || plan.steps.some(hasUnpredictableWrites)) return ampleBytes;
   const bytes = valueOrDefault(await readUpgradeWriteBytes(findPlannedUpgrade(plan), guest, cluster, context.runtime), ampleBytes);
   if (hasUpgradeBegun(plan, context)) return ampleBytes;
-  estimates.set(plan.node, bytes);
+  estimates.set(plan.machine, bytes);
   return bytes;
 }

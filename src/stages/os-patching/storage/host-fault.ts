@@ -38,7 +38,7 @@ function getMinFreeBytes({ limits }: Config): number {
  */
 export function readPoolFaultOfStep(step: MachineStep, context: RunContext): Promise<PoolFault | undefined> {
   const state = context.state();
-  const first = listTurnSteps(step.node, state).find(isUpgradeStep);
+  const first = listTurnSteps(step.machine, state).find(isUpgradeStep);
   const upgrade = first && state.steps.get(first.id);
   const hasBegun = upgrade !== undefined && upgrade.status !== 'waiting';
   return readGuestPoolFault(step, context, hasBegun ? (upgrade.firstAtMs ?? upgrade.startedAtMs) : undefined);

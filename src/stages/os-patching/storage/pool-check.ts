@@ -39,7 +39,7 @@ export async function skipGuestsLackingPoolSpace(
     turn.steps.some(writesToPool) ? assessPoolsForTurn(turn, cluster, runtime) : { kind: 'enough' };
   const assessed = await Promise.all(plan.machines.map(async (machine) => ({ machine, verdict: await assess(machine) })));
   const skipped = assessed.flatMap(({ machine, verdict }) =>
-    verdict.kind === 'enough' ? [] : [{ subject: machine.node, why: verdict.why, remedy: verdict.remedy }],
+    verdict.kind === 'enough' ? [] : [{ subject: machine.machine, why: verdict.why, remedy: verdict.remedy }],
   );
   return {
     ...plan,
@@ -67,20 +67,20 @@ export function getRemainingTurn(machinePlan: MachinePlan, context: RunContext):
 /** @throws PauseError, UnreadableStateError */
 async function assertPoolsHaveRoom(step: MachineStep, context: RunContext): Promise<void> {
   const state = context.state();
-  const machinePlan = findMachinePlan(step.node, state);
+  const machinePlan = findMachinePlan(step.machine, state);
   // A guest whose packages have changed must still be restarted and verified.
-  if (step.guest === undefined || machinePlan === undefined || hasInstalledPackages(step.node, state)) return;
+  if (step.guest === undefined || machinePlan === undefined || hasInstalledPackages(step.machine, state)) return;
   // Once a pool has failed a guest, no further one starts on it, even if the check of the free space is turned off.
   const fault = state.nodesDone.some(({ faultyPool }) => faultyPool !== undefined) ? await readPoolFaultOfStep(step, context) : undefined;
   const verdict: PoolVerdict = fault === undefined ? await makeRoomForStep(step, machinePlan, context) : { kind: 'short', ...fault };
   if (verdict.kind === 'enough') return;
   if (verdict.kind === 'unknown') throw new UnreadableStateError(verdict.why);
   // A snapshot that has been taken must be deleted again, which only the undo of a failed turn does.
-  const hasSnapshot = listTurnSteps(step.node, state).some(
+  const hasSnapshot = listTurnSteps(step.machine, state).some(
     (one) => isStepOfKind(one, 'snapshot') && getStepStatus(one, state) !== 'waiting',
   );
   throw new (hasSnapshot ? PauseError : GuestSkippedError)('check.blocked', {
-    headline: `${step.node} was not patched, because its storage ${fault === undefined ? 'is nearly full' : 'has a fault'}`,
+    headline: `${step.machine} was not patched, because its storage ${fault === undefined ? 'is nearly full' : 'has a fault'}`,
     evidence: verdict.why,
     advice: (retry) => rich`${verdict.remedy}; then: ${retry}`,
   });
@@ -91,7 +91,7 @@ async function makeRoomForStep(step: MachineStep, machinePlan: MachinePlan, cont
   const hasReleased =
     verdict.kind === 'short' &&
     step.guest !== undefined &&
-    (await context.runtime.stages.nodes.releaseKeptSnapshots?.beforeSkip(step.node, step.guest.vmid, context)) === true;
+    (await context.runtime.stages.nodes.releaseKeptSnapshots?.beforeSkip(step.machine, step.guest.vmid, context)) === true;
   return hasReleased ? assessPoolsBeforeStep(step, machinePlan, context) : verdict;
 }
 

@@ -31,12 +31,12 @@ export function isSecondPassDue(step: MachineStep, { result }: HealthVerdict, co
 
 /** Runs the machine's own "after" hooks. A failed hook stays due, so the end of the turn retries it and reports it. */
 export async function beginSecondPass(step: MachineStep, context: RunContext): Promise<void> {
-  const { node } = step;
+  const { machine } = step;
   const state = context.state();
-  const isUndone = hasMachineUndoStarted(node, context) && state.guestRollback === undefined;
-  const hasFailed = isUndone || hasUpdateCommandFailed(step, state) || listRejectedInstallNotes(node, state).length > 0;
+  const isUndone = hasMachineUndoStarted(machine, context) && state.guestRollback === undefined;
+  const hasFailed = isUndone || hasUpdateCommandFailed(step, state) || listRejectedInstallNotes(machine, state).length > 0;
   const outcome = hasFailed ? 'failed' : 'success';
-  const failures = await runAfterHooks(({ title, turn }) => (title === node && turn === node ? outcome : undefined), context);
+  const failures = await runAfterHooks(({ title, turn }) => (title === machine && turn === machine ? outcome : undefined), context);
   const progress = getVerificationProgress(step, context);
   progress.afterHooks = failures.length === 0 ? 'succeeded' : 'failed';
   progress.uncountedMs = context.runtime.ports.clock.elapsed() - progress.beganMs;

@@ -161,7 +161,7 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
   const circumstances = {
     together: affected.map(({ vmid }) => vmid),
     starting: listVmidsStartedBeforeStep(step, context),
-    maintenanceNode: step.node,
+    maintenanceNode: step.machine,
   };
   for (const guest of affected) {
     const found = [
@@ -179,7 +179,7 @@ function listGuestsRestartedByHa(step: Step, cluster: ClusterState, context: Run
 }
 
 /** A maintenance step has no effect on a guest that is already leaving, or that the return step has to bring back. */
-function isMovedRegardlessOfStep(guest: GuestFacts, { kind, node }: Step, cluster: ClusterState, context: RunContext): boolean {
+function isMovedRegardlessOfStep(guest: GuestFacts, { kind, machine: node }: Step, cluster: ClusterState, context: RunContext): boolean {
   const service = listHaServices(cluster).find(({ sid }) => sid === getHaServiceId(guest));
   if (kind === 'maintenance-on') return service?.target !== undefined;
   const failsBack = service !== undefined && getHaFailbackNode(service) === node;
@@ -187,7 +187,7 @@ function isMovedRegardlessOfStep(guest: GuestFacts, { kind, node }: Step, cluste
 }
 
 /** If the end of a node's HA maintenance has to wait, the node's turn first tries once to start the guests that were stopped on it. */
-function listVmidsStartedBeforeStep({ id, node }: Step, context: RunContext): readonly number[] {
+function listVmidsStartedBeforeStep({ id, machine: node }: Step, context: RunContext): readonly number[] {
   if (id !== buildNodeStepId(node, 'maintenance-off')) return [];
   const state = context.state();
   return state.temporaryChanges

@@ -36,7 +36,7 @@ export function listGuestsAbandonedByHa({ guests, cluster }: ClusterWithGuests):
 }
 
 /** If the guest has failed to start on another node during the drain, the pause casts doubt on that node. */
-export function findGuestAbandonedByHa({ id, node }: DrainStep, situation: Situation): PauseError | undefined {
+export function findGuestAbandonedByHa({ id, machine: node }: DrainStep, situation: Situation): PauseError | undefined {
   const { guests, cluster } = situation.observed.cluster();
   const [lost] = listGuestsAbandonedByHa({ guests, cluster });
   const failure = findFailedHaServices(cluster);
@@ -44,7 +44,7 @@ export function findGuestAbandonedByHa({ id, node }: DrainStep, situation: Situa
   const headline = `${formatGuestTitle(lost)} is not running, and the HA manager has stopped trying to start it`;
   const isTargetSuspect =
     lost.node !== node &&
-    situation.run.nodesDone.some((done) => done.node === lost.node) &&
+    situation.run.nodesDone.some((done) => done.machine === lost.node) &&
     listFailedTasks(lost, id, situation, ['qmstart', 'vzstart']).some((task) => task.node === lost.node);
   const blame = isTargetSuspect ? { failedGuests: [lost.vmid], failedOn: lost.node } : {};
   return new PauseError('guest.lost', { headline, evidence: failure.evidence, advice: failure.advice, ...blame });
@@ -78,7 +78,7 @@ const maxBusyHaMoveAttempts = 15;
  * in PVE::HA::Resources::PVECT, `next_state_started` in PVE::HA::Manager). More failures are tolerated if a running replication causes
  * them, because that usually takes only minutes.
  */
-export function findHaContainerStuckStopped({ id, node }: DrainStep, situation: Situation): PauseError | undefined {
+export function findHaContainerStuckStopped({ id, machine: node }: DrainStep, situation: Situation): PauseError | undefined {
   for (const guest of listStoppedHaGuests(node, situation).filter(({ kind, lock }) => kind === 'lxc' && lock === undefined)) {
     const tasks = listFailedTasks(guest, id, situation);
     if (tasks.filter(isPermanentFailure).length >= situation.config.attempts.guest || tasks.length >= maxBusyHaMoveAttempts)
@@ -97,7 +97,7 @@ const minRepeatedHaFailures = 3;
 
 /** A VM keeps running while the HA manager retries, so temporary causes such as network errors, locks and replication are waited out. */
 export function findHaMoveThatKeepsFailing(
-  { id, node }: DrainStep,
+  { id, machine: node }: DrainStep,
   stalled: readonly GuestFacts[],
   situation: Situation,
 ): PauseError | undefined {
@@ -112,7 +112,7 @@ export function findHaMoveThatKeepsFailing(
 }
 
 /** Returns `undefined` unless the HA manager has failed to move this guest off the node. */
-export function describeFailedHaMove(guest: GuestFacts, { id, node }: DrainStep, situation: Situation): string | undefined {
+export function describeFailedHaMove(guest: GuestFacts, { id, machine: node }: DrainStep, situation: Situation): string | undefined {
   const tasks = guest.node === node && isRunningHaGuest(guest) ? listFailedTasks(guest, id, situation) : [];
   if (tasks.length === 0) return undefined;
   return `${formatGuestTitle(guest)}: ${formatFailures(tasks, situation)}${formatLogHint(situation, guest.vmid, 'ha')}`;

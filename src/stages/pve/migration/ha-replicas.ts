@@ -38,7 +38,7 @@ function listReplicatedHaGuests(node: string, cluster: ClusterState, { runtime }
  * @returns Whether it has waited for a sync.
  */
 export async function waitForReplicatedHaGuests(step: EnableHaMaintenanceStep, context: RunContext): Promise<boolean> {
-  const { node } = step;
+  const { machine: node } = step;
   if (listGuestsBoundForReplicas(node, context.getClusterState(), context).length > 0) await awaitMovesToReplicas(node, context);
   return waitForSyncsBeforeStep(step, listReplicatedHaGuests(node, context.getClusterState(), context), context);
 }
@@ -68,7 +68,7 @@ async function awaitMovesToReplicas(node: string, context: RunContext): Promise<
 
 /** @throws StepNotAllowedError, or PauseError if the step has already waited in vain. */
 export async function assertNoHaGuestIsSyncing(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
-  const { node } = step;
+  const { machine: node } = step;
   const job = await findRunningSync(listReplicatedHaGuests(node, context.getClusterState(), context), context);
   if (job === undefined) return;
   const evidence = `replication job ${job} is still running`;
@@ -81,7 +81,7 @@ export async function assertNoHaGuestIsSyncing(step: EnableHaMaintenanceStep, co
 }
 
 /** @throws StepNotAllowedError while HA maintenance could send a guest to a node without its replica. */
-export async function assertGuestsHaveReachedReplicas({ node }: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
+export async function assertGuestsHaveReachedReplicas({ machine: node }: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
   const { config } = context.runtime;
   const findGuestAtRisk = (cluster: ClusterState): GuestFacts | undefined =>
     listReplicatedHaGuests(node, cluster, context).find((guest) => {

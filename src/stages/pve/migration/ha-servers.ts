@@ -41,7 +41,7 @@ const moveTimeoutMs = 4 * 60_000;
  * maintenance, the HA manager would move the guest again, and bring it back when maintenance ends.
  */
 export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
-  const { node } = step;
+  const { machine: node } = step;
   if (context.getClusterState().nameServers === undefined) return;
   const findDueMove = async () => {
     await waitForMovesToEnd(node, context);
@@ -126,10 +126,10 @@ export async function moveGuestsToSuitableNodes(step: EnableHaMaintenanceStep, k
       guest,
       cluster,
       config,
-      avoided.filter((node) => node !== findPlannedTargetNode(guest, step.node, context.state())),
+      avoided.filter((node) => node !== findPlannedTargetNode(guest, step.machine, context.state())),
     );
   const listGuests = (cluster: ClusterState): readonly GuestFacts[] =>
-    listActiveGuests(cluster, step.node).filter(
+    listActiveGuests(cluster, step.machine).filter(
       (guest) =>
         guest.ha?.requested === 'started' &&
         chooseEvacuationMethod(guest, cluster, config) === 'ha-manager' &&
@@ -170,8 +170,8 @@ async function moveAhead(
   await confirmStepAllowed(step, context);
   // A guest with failback would have returned by itself, so it returns even if other guests do not.
   if ((context.runtime.config.return_guests || hasHaFailback(guest, cluster)) && findGuestChange(context.state(), vmid) === undefined)
-    await context.record({ type: 'change.made', change: { kind: 'ha-moved', vmid, guest: kind, title, home: step.node } });
-  (context.perRun.movesAheadOfHaMaintenance ??= []).push({ vmid, home: step.node });
+    await context.record({ type: 'change.made', change: { kind: 'ha-moved', vmid, guest: kind, title, home: step.machine } });
+  (context.perRun.movesAheadOfHaMaintenance ??= []).push({ vmid, home: step.machine });
   await requestHaServiceMigration(getLocalShell(context), getHaServiceId(guest), target);
   const poll = async (): Promise<PollResult<boolean>> =>
     hasBegunToLeave(guest, (await refreshClusterState(context)).cluster)

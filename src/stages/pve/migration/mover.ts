@@ -77,7 +77,7 @@ export function moveGuests(goal: MoveGoal, session: Session, deadlineMs: number)
     if (error === undefined) {
       lastResponseMs = now;
       // A round can succeed without asking a node that is still offline.
-      const isStillOffline = result.kind === 'waiting' && result.mayNodeBeSilent === true && activeWarning?.subject === step.node;
+      const isStillOffline = result.kind === 'waiting' && result.mayNodeBeSilent === true && activeWarning?.subject === step.machine;
       if (!isStillOffline)
         activeWarning = await retractRunWarning(activeWarning, 'the problem has cleared, and the run continues', context);
     }
@@ -90,7 +90,7 @@ export function moveGuests(goal: MoveGoal, session: Session, deadlineMs: number)
       const leftMs = Math.min(deadlineMs - now, error instanceof ShellError ? lastResponseMs + silenceMs - now : Number.POSITIVE_INFINITY);
       const warning =
         createUnresponsiveHostWarning(error, now - lastResponseMs, leftMs, `, in the middle of the step "${formatStepTitle(step.id)}"`) ??
-        createStuckWarning(step.node, result.waitingFor, now - lastResponseMs, leftMs);
+        createStuckWarning(step.machine, result.waitingFor, now - lastResponseMs, leftMs);
       if (warning !== undefined) await context.record(warning);
       activeWarning = warning;
       // Progress is detected by changes to the journal, so the entry for the warning that was just logged must be excluded.

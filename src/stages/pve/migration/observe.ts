@@ -71,7 +71,7 @@ function createReaders(round: Round): FactReaders {
     request: () => context.readControlRequest(),
     obstacle: async (node) =>
       (await findAlertObstacle(areGuestsDownForNode(node, context), context)) ??
-      context.runtime.stages.nodes.findUnhealthyNode({ node, kind: 'drain' }, context),
+      context.runtime.stages.nodes.findUnhealthyNode({ machine: node, kind: 'drain' }, context),
     hasNews: () => listGuestsIfDue(round),
     cluster: () => refreshClusterState(context),
     locatedCluster: (_node, cluster, running) => withCurrentStorageServers(cluster, running, context),

@@ -97,7 +97,7 @@ function findNodeInTurn(context: RunContext): string | undefined {
   const inFlight = [...context.state().steps.values()].filter(
     ({ status, step }) => status === 'in-flight' && /^(drain|stop-guests|return)$/.test(step.kind),
   );
-  return inFlight.at(-1)?.step.node;
+  return inFlight.at(-1)?.step.machine;
 }
 
 /** The operation is journaled first, and then runs as a transient systemd unit on the guest's node. */

@@ -62,7 +62,7 @@ export async function waitForSyncsBeforeStep(
   if (hasSyncWaitTimedOut(step, context)) return false;
   const timeoutMs = Math.min(limitMs, minutesToMs(context.runtime.config.deadlines.drain));
   const createStopError = (): Error => new ProcessStoppedError(step);
-  const result = await waitForRunningSyncs(guests, { subject: step.node, purpose: 'precondition', timeoutMs, createStopError }, context);
+  const result = await waitForRunningSyncs(guests, { subject: step.machine, purpose: 'precondition', timeoutMs, createStopError }, context);
   if (result === 'timed-out') (context.perRun.stepsWithSyncTimeout ??= new Set()).add(step.id);
   return result !== 'idle';
 }

@@ -93,7 +93,7 @@ export function planCanarySteps(turn: Turn, turns: readonly PendingTurn[], clust
 
 export function buildCanaryStep(node: string, canary: CanaryStep['canary'], updates: CanaryStep['updates']): CanaryStep {
   const why = `${canary.title} tries ${formatPackageVersions(updates)}`;
-  return { id: `pve/${node}/canary-${canary.vmid}`, kind: 'canary', node, why, canary, updates };
+  return { id: `pve/${node}/canary-${canary.vmid}`, kind: 'canary', machine: node, why, canary, updates };
 }
 
 export function withCanarySteps(nodePlan: NodePlan, steps: readonly CanaryStep[]): NodePlan {

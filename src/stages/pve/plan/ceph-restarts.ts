@@ -50,7 +50,7 @@ export function planCephRestarts(
     const why = isNodeNeverRebooted(config, first.host) ? describeRebootNever(first.host, config) : findCephRestartObstacle(first, ceph);
     if (why === undefined) {
       const id = `pve/${first.host}/restart-${first.type === 'osd' ? 'osds' : formatCephDaemon(first)}`;
-      steps.push({ id, kind: 'restart-ceph', node: first.host, why: `old code in ${formatCephDaemons(group)}`, daemons: group });
+      steps.push({ id, kind: 'restart-ceph', machine: first.host, why: `old code in ${formatCephDaemons(group)}`, daemons: group });
     } else {
       const key = `${first.host}/${why}`;
       skipped.set(key, { daemons: [...(skipped.get(key)?.daemons ?? []), ...group], why });

@@ -59,7 +59,7 @@ function startsWithNode({ ha, config }: GuestFacts): boolean {
  */
 export function deferGuestShutdown(steps: readonly Step[], node: string): readonly Step[] {
   const insertIndex = steps.findIndex(({ kind }) => kind === 'guard-on' || kind === 'reboot');
-  const stop: Step = { id: buildNodeStepId(node, 'stop-guests'), kind: 'stop-guests', node, why: 'right before the reboot' };
+  const stop: Step = { id: buildNodeStepId(node, 'stop-guests'), kind: 'stop-guests', machine: node, why: 'right before the reboot' };
   return excludeShutdownGuestsFromDrains(steps).flatMap((step, index) => (index === insertIndex ? [stop, step] : [step]));
 }
 

@@ -48,7 +48,7 @@ export function planStepsUpToAndIncludingUpgrade(
   const why = rebootReasons[0] ?? describeDrainReason(set, cluster, config.drain);
   const steps: Step[] = [...planDrainSteps(name, cluster, why, scope)];
   if (!isEmptyPackageSet(set))
-    steps.push({ id: buildNodeStepId(name, 'upgrade'), kind: 'upgrade', node: name, why: describePendingPackages(set), set });
+    steps.push({ id: buildNodeStepId(name, 'upgrade'), kind: 'upgrade', machine: name, why: describePendingPackages(set), set });
   return [...planRollbackSteps(name, config), ...steps, ...planUnpinSteps(name, cluster, config)];
 }
 
@@ -86,7 +86,7 @@ export function planStepsAfterUpgrade(
       steps.push({
         id: buildNodeStepId(name, 'protect'),
         kind: 'protect',
-        node: name,
+        machine: name,
         why: `${pluralize(listNodeOsds(cluster, name).length, 'OSD')} will be down during the reboot`,
       });
     const facts = getHostFacts(cluster, name);
@@ -95,7 +95,7 @@ export function planStepsAfterUpgrade(
       steps.push({
         id: buildNodeStepId(name, 'try-kernel'),
         kind: 'try-kernel',
-        node: name,
+        machine: name,
         why: `${trial.kernel} is selected for one boot; a power cycle falls back to ${trial.before}`,
         trial,
       });
@@ -104,7 +104,7 @@ export function planStepsAfterUpgrade(
       steps.push({
         id: buildNodeStepId(name, 'guard-on'),
         kind: 'guard-on',
-        node: name,
+        machine: name,
         why: `${peers.join(' and ')} will alert you if it does not come back`,
         peers,
       });
@@ -112,7 +112,7 @@ export function planStepsAfterUpgrade(
     steps.push({
       id: buildNodeStepId(name, 'reboot'),
       kind: 'reboot',
-      node: name,
+      machine: name,
       why: [why, ...(method.by === undefined ? listFastRebootRejectionReasons(method) : [`as a ${fastRebootLabels[method.by]}`])].join(
         '; ',
       ),
@@ -122,25 +122,30 @@ export function planStepsAfterUpgrade(
     });
   }
   if (reboots && name === cluster.ownNode && chooseGuardPeers(name, cluster).length > 0)
-    steps.push({ id: buildNodeStepId(name, 'guard-off'), kind: 'guard-off', node: name, why: 'the node is back' });
+    steps.push({ id: buildNodeStepId(name, 'guard-off'), kind: 'guard-off', machine: name, why: 'the node is back' });
   steps.push({
     id: buildNodeStepId(name, 'rejoin'),
     kind: 'rejoin',
-    node: name,
+    machine: name,
     why: cluster.membership.kind === 'lone' ? 'waiting until it is fully up' : 'waiting until it is fully back in the cluster',
     before,
   });
   if (steps.some((step) => step.kind === 'try-kernel'))
-    steps.push({ id: buildNodeStepId(name, 'keep-kernel'), kind: 'keep-kernel', node: name, why: 'the new kernel works' });
+    steps.push({ id: buildNodeStepId(name, 'keep-kernel'), kind: 'keep-kernel', machine: name, why: 'the new kernel works' });
   if (reboots && listNodeOsds(cluster, name).length > 0)
-    steps.push({ id: buildNodeStepId(name, 'protect-off'), kind: 'protect-off', node: name, why: 'undoing a temporary change' });
+    steps.push({ id: buildNodeStepId(name, 'protect-off'), kind: 'protect-off', machine: name, why: 'undoing a temporary change' });
   if (reboots || emptied !== 'no' || findNodeRollback(config)?.inherited !== undefined) {
     if (isHaInUse(cluster))
-      steps.push({ id: buildNodeStepId(name, 'maintenance-off'), kind: 'maintenance-off', node: name, why: 'undoing a temporary change' });
+      steps.push({
+        id: buildNodeStepId(name, 'maintenance-off'),
+        kind: 'maintenance-off',
+        machine: name,
+        why: 'undoing a temporary change',
+      });
     steps.push({
       id: buildNodeStepId(name, 'return'),
       kind: 'return',
-      node: name,
+      machine: name,
       why: cluster.membership.kind === 'lone' ? 'its guests are started again' : 'its guests are moved back',
     });
   }
@@ -153,13 +158,13 @@ export function planStepsUpToManualMaintenance(name: string, cluster: ClusterSta
   const protect: Step = {
     id: buildNodeStepId(name, 'protect'),
     kind: 'protect',
-    node: name,
+    machine: name,
     why: `${pluralize(osds, 'OSD')} may be down during the maintenance`,
   };
   return [
     ...planDrainSteps(name, cluster, 'manual maintenance', 'all'),
     ...(osds === 0 ? [] : [protect]),
-    { id: buildNodeStepId(name, 'manual'), kind: 'manual', node: name, why: 'the last safety checks come first' },
+    { id: buildNodeStepId(name, 'manual'), kind: 'manual', machine: name, why: 'the last safety checks come first' },
   ];
 }
 
@@ -171,20 +176,20 @@ export function planStepsUpToManualMaintenance(name: string, cluster: ClusterSta
 export function planStepsAfterManualMaintenance(name: string, earlier: readonly Step[], before: NodeHealthBaseline): readonly Step[] {
   const undo = (done: NodeStepKind, kind: 'protect-off' | 'maintenance-off'): readonly Step[] =>
     earlier.some((step) => step.kind === done)
-      ? [{ id: buildNodeStepId(name, kind), kind, node: name, why: 'undoing a temporary change' }]
+      ? [{ id: buildNodeStepId(name, kind), kind, machine: name, why: 'undoing a temporary change' }]
       : [];
   return [
     {
       id: buildNodeStepId(name, 'rejoin'),
       kind: 'rejoin',
-      node: name,
+      machine: name,
       why: 'comparing it with its state before the drain',
       before,
       isManual: true,
     },
     ...undo('protect', 'protect-off'),
     ...undo('maintenance-on', 'maintenance-off'),
-    { id: buildNodeStepId(name, 'return'), kind: 'return', node: name, why: 'the maintenance is over' },
+    { id: buildNodeStepId(name, 'return'), kind: 'return', machine: name, why: 'the maintenance is over' },
   ];
 }
 
@@ -209,7 +214,7 @@ function planCleanUp(
   if (upgrade === 'none' || (!isNeeded && !removes)) return [];
   const why = [...(isNeeded ? [`clean_up: ${what}`] : []), ...(removes ? ['unattended_upgrades: remove'] : [])].join('; ');
   const kernelBefore = before === undefined ? {} : { kernelBefore: before };
-  return [{ id: buildNodeStepId(name, 'clean-up'), kind: 'clean-up', node: name, why, what, ...kernelBefore }];
+  return [{ id: buildNodeStepId(name, 'clean-up'), kind: 'clean-up', machine: name, why, what, ...kernelBefore }];
 }
 
 /** Returns whether more than two kernels are installed. The clean-up always keeps two: the running kernel and the previous one. */
@@ -275,13 +280,13 @@ function findReasonToDrainAgain(
 export function planDrainSteps(name: string, cluster: ClusterState, why: string, scope: DrainScope): readonly Step[] {
   if (scope === 'none') return [];
   const limits = scope === 'ha' ? ({ onlyHa: true, sparesStopped: true } as const) : {};
-  const drain: Step = { id: buildNodeStepId(name, 'drain'), kind: 'drain', node: name, why, ...limits };
+  const drain: Step = { id: buildNodeStepId(name, 'drain'), kind: 'drain', machine: name, why, ...limits };
   if (!isHaInUse(cluster)) return [drain];
   return [
     {
       id: buildNodeStepId(name, 'maintenance-on'),
       kind: 'maintenance-on',
-      node: name,
+      machine: name,
       why: 'the HA manager moves its guests off the node',
     },
     drain,

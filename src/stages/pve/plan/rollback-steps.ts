@@ -19,7 +19,7 @@ export function planRollbackSteps(node: string, config: RunConfig): readonly Ste
   const reject: Step = {
     id: buildNodeStepId(node, 'reject'),
     kind: 'reject',
-    node,
+    machine: node,
     why: formatRejectedVersions(versions),
     versions,
     reason,
@@ -27,7 +27,14 @@ export function planRollbackSteps(node: string, config: RunConfig): readonly Ste
   if (rollback.kind !== 'kernel' || rollback.keepsPin === true) return [reject];
   return [
     reject,
-    { id: buildNodeStepId(node, 'pin-kernel'), kind: 'pin-kernel', node, why: `${to} instead of ${from}`, kernel: to, badKernel: from },
+    {
+      id: buildNodeStepId(node, 'pin-kernel'),
+      kind: 'pin-kernel',
+      machine: node,
+      why: `${to} instead of ${from}`,
+      kernel: to,
+      badKernel: from,
+    },
   ];
 }
 
@@ -37,7 +44,7 @@ export function planUnpinSteps(node: string, cluster: ClusterState, config: RunC
   if (replacement === undefined) return [];
   const { kernel, needsPin } = replacement;
   const why = needsPin ? `the update ${kernel} is pinned instead` : `${kernel} replaces the kernel that was rolled back`;
-  return [{ id: buildNodeStepId(node, 'unpin-kernel'), kind: 'unpin-kernel', node, why }];
+  return [{ id: buildNodeStepId(node, 'unpin-kernel'), kind: 'unpin-kernel', machine: node, why }];
 }
 
 /** A guest loads these packages when it starts. */

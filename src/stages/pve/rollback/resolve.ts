@@ -100,7 +100,7 @@ function describeInheritance(
       inherited.some((change) => change.kind === 'ha-moved' && change.vmid === vmid),
     ),
   ].filter(({ node }) => node !== rollback.node);
-  const isMidTurn = !replaced.nodesDone.some(({ node }) => node === rollback.node);
+  const isMidTurn = !replaced.nodesDone.some(({ machine }) => machine === rollback.node);
   return omitUndefined({
     inherited: inherited.length === 0 ? undefined : inherited,
     haLocations: away.length === 0 ? undefined : Object.fromEntries(away.map(({ vmid, node }) => [vmid, node])),

@@ -58,7 +58,7 @@ async function recordInterruptedUpgrade(node: string, planned: PackageSet, rest:
   const hasNewPackages = listed.some(({ from }) => from === undefined);
   const unfinished = hasNewPackages ? listPackagesNeedingReinstall(await runQuery(shell, dpkgAuditQuery)) : [];
   const changes = listed.filter(({ name }) => !unfinished.includes(name));
-  if (changes.length > 0) await context.record({ type: 'packages.added', node, changes, wereInstalled: true });
+  if (changes.length > 0) await context.record({ type: 'packages.added', machine: node, changes, wereInstalled: true });
   return true;
 }
 
@@ -131,7 +131,7 @@ export async function admitResumedSteps(node: string, { steps }: PlannedStepGrou
 export function admitCephRestarts(restarts: readonly RestartCephStep[], context: RunContext): Promise<void> {
   let plan = getAdmittedPlan(context);
   for (const restart of restarts)
-    plan = reviseNodePlan(plan, restart.node, (nodePlan) => ({ ...nodePlan, steps: replaceOrAppend(nodePlan.steps, restart) }));
+    plan = reviseNodePlan(plan, restart.machine, (nodePlan) => ({ ...nodePlan, steps: replaceOrAppend(nodePlan.steps, restart) }));
   return admitRevisedPlan(plan, context);
 }
 

@@ -57,8 +57,9 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
   if (plan === undefined) await forgetFailuresOfRunningGuests(context);
   // A run that paused before it had a plan refreshes the package lists again, because outdated lists may have caused the pause.
   const replan = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
-  const isDue = ({ node: name }: Step) => plan === undefined || listRemainingNodePlans(context).some((nodePlan) => nodePlan.node === name);
-  const needsRefresh = ({ node: name }: Step) => replan || (approved === undefined && !hasFreshPackageLists(name, context));
+  const isDue = ({ machine: name }: Step) =>
+    plan === undefined || listRemainingNodePlans(context).some((nodePlan) => nodePlan.node === name);
+  const needsRefresh = ({ machine: name }: Step) => replan || (approved === undefined && !hasFreshPackageLists(name, context));
   const steps = () => planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue).filter(needsRefresh);
   await runParallelStepGroup('refresh', steps, context, replan);
   return plan === undefined ? waitForStartChecks(context) : context.getClusterState();
@@ -154,7 +155,7 @@ async function endNodeDisruptions(node: string, context: RunContext): Promise<vo
 /** Lists the nodes that are still to be upgraded. A node that only waits for its reboot keeps the packages that it has. */
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {
   const { plan, nodesDone, waves } = context.state();
-  const isUpgraded = (name: string) => nodesDone.some(({ node }) => node === name) || hasWave({ waves }, 'after', name);
+  const isUpgraded = (name: string) => nodesDone.some(({ machine }) => machine === name) || hasWave({ waves }, 'after', name);
   return (plan?.nodePlans ?? []).filter(({ node }) => !isUpgraded(node));
 }
 
@@ -176,5 +177,5 @@ async function revertRemainingChanges(context: RunContext): Promise<void> {
   if (steps.length === 0) return;
   await context.record({ type: 'steps.planned', wave: 'put-back', steps });
   for (const step of steps) await executeStep(step, context);
-  for (const node of new Set(steps.map((step) => step.node))) await endNodeDisruptions(node, context);
+  for (const node of new Set(steps.map((step) => step.machine))) await endNodeDisruptions(node, context);
 }

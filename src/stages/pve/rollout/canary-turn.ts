@@ -52,7 +52,9 @@ function listStepsStillDue(
 
 function listLaterNodePlans(node: string, context: RunContext): readonly NodePlan[] {
   const { nodesDone } = context.state();
-  return getAdmittedPlan(context).nodePlans.filter((other) => other.node !== node && !nodesDone.some((done) => done.node === other.node));
+  return getAdmittedPlan(context).nodePlans.filter(
+    (other) => other.node !== node && !nodesDone.some((done) => done.machine === other.node),
+  );
 }
 
 export function listPlannedCanarySteps(node: string, context: RunContext): readonly CanaryStep[] {

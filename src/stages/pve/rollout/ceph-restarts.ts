@@ -28,8 +28,8 @@ const restartEstimateMs = 2 * 60_000;
  */
 export async function restartOutdatedCephDaemons(context: RunContext): Promise<void> {
   const { nodesDone, steps } = context.state();
-  const nodes = nodesDone.flatMap(({ node, hasOutdatedCeph, restartedCephDaemons }) =>
-    hasOutdatedCeph === true && restartedCephDaemons === undefined && !hasLeftCluster(context.getClusterState(), node) ? [node] : [],
+  const nodes = nodesDone.flatMap(({ machine, hasOutdatedCeph, restartedCephDaemons }) =>
+    hasOutdatedCeph === true && restartedCephDaemons === undefined && !hasLeftCluster(context.getClusterState(), machine) ? [machine] : [],
   );
   const [first, ...others] = nodes;
   if (first === undefined) return;
@@ -97,7 +97,7 @@ async function restartUnlessSkipped(step: RestartCephStep, context: RunContext):
   const { config } = context.runtime;
   const subject = `the restart of ${formatCephDaemons(step.daemons)}`;
   await pauseBetweenMachinesIfRequested(subject, context);
-  const node = getNodeOrThrow(await waitForHealthyCeph(step.node, betweenMachines(context)), step.node);
+  const node = getNodeOrThrow(await waitForHealthyCeph(step.machine, betweenMachines(context)), step.machine);
   // An unreachable node is not skipped, because the restart step waits for the node to respond.
   const skipReason = node.host.answered ? findNodeSkipReason(node, config, context.state().only) : undefined;
   if (skipReason !== undefined) return `the node is ${skipReason.why}`;
@@ -109,7 +109,9 @@ async function restartUnlessSkipped(step: RestartCephStep, context: RunContext):
 function countRestartedDaemons(node: string, context: RunContext): number {
   return [...context.state().steps.values()].reduce((sum, state) => {
     const outdated =
-      state.status === 'done' && state.step.kind === 'restart-ceph' && state.step.node === node ? state.remembered['outdated'] : undefined;
+      state.status === 'done' && state.step.kind === 'restart-ceph' && state.step.machine === node
+        ? state.remembered['outdated']
+        : undefined;
     return sum + (Array.isArray(outdated) ? outdated.length : 0);
   }, 0);
 }

@@ -88,7 +88,7 @@ export async function drainAgainBeforeHandover(node: string, before: PlannedStep
  */
 export async function restoreHaMaintenanceForDrain(node: string, context: RunContext): Promise<void> {
   const { steps, temporaryChanges } = context.state();
-  const own = [...steps.values()].filter(({ step }) => step.node === node);
+  const own = [...steps.values()].filter(({ step }) => step.machine === node);
   const maintenance = own.find(({ step }) => step.kind === 'maintenance-on');
   const isDraining = own.some(({ step, status }) => step.kind === 'drain' && status === 'in-flight');
   const isInMaintenance = temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node);

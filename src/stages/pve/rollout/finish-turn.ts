@@ -63,7 +63,7 @@ export async function rebootAndVerify(node: string, before: PlannedStepGroup, co
   const unusedFixes = rebooted ? [] : await listUnusedFixNotes(node, installed, after, context);
   const done: Extract<RunEvent, { type: 'node.done' }> = {
     type: 'node.done',
-    node,
+    machine: node,
     packages: withAddedPackages(installed, node, context.state()).changes.length,
     rebooted,
     ...describeTurnEnd(node, [...(after.causes ?? []), ...unusedFixes, ...newerUpdates], context.state()),
@@ -157,7 +157,7 @@ async function endMaintenanceAloneIfBlocked(step: Step, context: RunContext): Pr
   await assertHaReturnMayBegin(step, context);
   if ((await findDependencyObstacle(step, {}, context)) === undefined) return;
   const isStoppedHere = (change: TemporaryChange) =>
-    (change.kind === 'guest-stopped' || change.kind === 'guest-left') && change.home === step.node;
+    (change.kind === 'guest-stopped' || change.kind === 'guest-left') && change.home === step.machine;
   await revertTemporaryChanges(context.state().temporaryChanges.filter(isStoppedHere), context);
   await executeStep(step, context);
 }

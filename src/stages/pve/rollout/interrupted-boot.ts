@@ -9,6 +9,6 @@ export function hasBootedSinceStepStart(step: Step, cluster: ClusterState, conte
   // Old journals have no boot ID for an upgrade step.
   const before = state?.status === 'in-flight' ? state.remembered['bootId'] : undefined;
   if (before === undefined) return false;
-  const { host } = getNodeOrThrow(cluster, step.node);
+  const { host } = getNodeOrThrow(cluster, step.machine);
   return host.answered && host.facts.bootId.known ? host.facts.bootId.value !== before : undefined;
 }

@@ -34,11 +34,11 @@ import { buildWaveName, findWave } from '../../../engine/journal/turn-waves.ts';
  * @throws PauseError, which has the code `node.drained` once it is safe to work on the node.
  */
 export async function maintainNodeManually(node: string, context: RunContext, afterPause: boolean): Promise<void> {
-  if (context.state().nodesDone.some((done) => done.node === node)) return;
+  if (context.state().nodesDone.some((done) => done.machine === node)) return;
   if (context.state().drainedAtMs === undefined) await drainNode(node, context, afterPause);
   const { unrecoveredGuests } = await undrainNode(node, context);
   const damage = unrecoveredGuests.length === 0 ? {} : { unrecoveredGuests };
-  await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [], ...damage });
+  await context.record({ type: 'node.done', machine: node, packages: 0, rebooted: false, left: [], ...damage });
 }
 
 async function drainNode(node: string, context: RunContext, afterPause: boolean): Promise<void> {

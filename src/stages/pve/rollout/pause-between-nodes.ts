@@ -22,15 +22,15 @@ import { cmd, rich } from '../../../model/text/rich-text.ts';
  */
 export async function pauseBeforeNodeIfRequested(node: string, context: RunContext): Promise<void> {
   const state = context.state();
-  if (state.nodesDone.some((done) => done.node === node) || hasTurnStarted(node, state)) return;
+  if (state.nodesDone.some((done) => done.machine === node) || hasTurnStarted(node, state)) return;
   await pauseBetweenMachinesIfRequested(node, context);
   const first = findCanaryNodeAwaitingReview(context);
   if (first === undefined) return;
-  const kernel = getKernelAfterReboot(first.node, state);
+  const kernel = getKernelAfterReboot(first.machine, state);
   throw new PauseError('first-node.done', {
-    headline: `${first.node} is patched; waiting for your go-ahead before patching ${node}`,
+    headline: `${first.machine} is patched; waiting for your go-ahead before patching ${node}`,
     evidence: `${pluralize(first.packages, 'package')}${kernel === undefined ? '' : `, now running kernel ${kernel}`}`,
-    advice: rich`check that ${first.node} works as expected, then: ${cmd`proxroll resume`}`,
+    advice: rich`check that ${first.machine} works as expected, then: ${cmd`proxroll resume`}`,
   });
 }
 
@@ -49,7 +49,7 @@ function findCanaryNodeAwaitingReview(context: RunContext): MachinePatchOutcome 
   const patched = state.nodesDone.filter(({ stage, givenUp, packages, rebooted }) => {
     return stage === undefined && givenUp !== true && (packages > 0 || rebooted);
   });
-  const [first, ...others] = wanted === 'wait' ? patched : patched.filter(({ node }) => hasNewKernel(node, state));
+  const [first, ...others] = wanted === 'wait' ? patched : patched.filter(({ machine }) => hasNewKernel(machine, state));
   if (first === undefined || others.length > 0) return undefined;
   return state.paused !== undefined && isAtOrAfter(readTimeline(context), state.paused.atMs, first.atMs) ? undefined : first;
 }

@@ -84,7 +84,7 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
     const packages = isUpToDate ? getInstalledPackages(node, context.state()).set.changes.length : 0;
     await context.record({
       type: 'node.done',
-      node,
+      machine: node,
       packages,
       rebooted: false,
       ...describeTurnEnd(node, packages === 0 ? skip : [], context.state()),
@@ -117,7 +117,7 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
 
 /** The run must not go on to the next node if an interrupted upgrade has damaged this one, even though it has no more work here. */
 async function verifySkippedNode(node: string, before: NodeHealthBaseline, context: RunContext): Promise<void> {
-  const step: Step = { id: buildNodeStepId(node, 'rejoin'), kind: 'rejoin', node, why: 'its upgrade was interrupted', before };
+  const step: Step = { id: buildNodeStepId(node, 'rejoin'), kind: 'rejoin', machine: node, why: 'its upgrade was interrupted', before };
   await recordWave({ wave: buildWaveName('again', node), steps: [step] }, context);
   await executeStep(step, context);
 }

@@ -25,7 +25,7 @@ export function isLastBeforeRepair(step: Step, { steps }: PlannedStepGroup, cont
   return (
     step === preparation.at(-1) &&
     steps.every((other) => preparation.includes(other) || states.get(other.id)?.status === 'waiting') &&
-    !hasWave({ waves }, 'after', step.node)
+    !hasWave({ waves }, 'after', step.machine)
   );
 }
 

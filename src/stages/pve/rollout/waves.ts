@@ -63,13 +63,13 @@ async function trySkipNodesWithoutPackages(
   context: RunContext,
 ): Promise<boolean> {
   const { trigger, schedule, waves } = context.state();
-  const limits = steps.flatMap(({ node }, index) => {
+  const limits = steps.flatMap(({ machine }, index) => {
     const result = results[index];
     const error: unknown = result?.status === 'rejected' ? result.reason : undefined;
     if (!(error instanceof PauseError) || (error.code !== 'refresh.failed' && error.code !== 'fetch.failed')) return [];
-    if (hasWave({ waves }, 'before', node)) return [];
-    const { headline, evidence, advice } = toPauseReason(error.draft, cmd`proxroll run${formatNodeRetryOption(node, schedule)}`);
-    return { nodes: [node], skips: 'node' as const, headline, evidence, advice };
+    if (hasWave({ waves }, 'before', machine)) return [];
+    const { headline, evidence, advice } = toPauseReason(error.draft, cmd`proxroll run${formatNodeRetryOption(machine, schedule)}`);
+    return { nodes: [machine], skips: 'node' as const, headline, evidence, advice };
   });
   const succeeded = results.filter(({ status }) => status === 'fulfilled').length;
   const { stages, config } = context.runtime;
@@ -86,7 +86,7 @@ export function planAptRefreshSteps(cluster: ClusterState, config: Config, only:
     .map(({ name }) => ({
       id: buildNodeStepId(name, 'refresh'),
       kind: 'refresh',
-      node: name,
+      machine: name,
       why: 'to find pending updates',
     }));
 }
@@ -97,7 +97,7 @@ export function planPackageDownloadSteps(nodePlans: readonly NodePlan[]): readon
     .map(({ node, set }) => ({
       id: buildNodeStepId(node, 'fetch'),
       kind: 'fetch',
-      node,
+      machine: node,
       why: `${pluralize(set.changes.length, 'package')}, downloaded before any node is patched`,
       ...(set.chosen === undefined ? {} : { chosen: set.chosen }),
       ...(set.isDowngrade === true ? { isDowngrade: true } : {}),
@@ -113,7 +113,7 @@ export function planSuspendLoadBalancerSteps(cluster: ClusterState, config: Conf
       return {
         id: buildNodeStepId(name, 'balancer-off'),
         kind: 'balancer-off',
-        node: name,
+        machine: name,
         why: 'ProxLB would move guests at the same time',
       };
     }),
@@ -126,7 +126,7 @@ function buildHaRebalanceOffStep(node: string): Step {
     id: 'pve/cluster/balancer-off',
     kind: 'balancer-off',
     balancer: 'ha-manager',
-    node,
+    machine: node,
     why: 'the HA manager would move guests at the same time',
   };
 }
@@ -134,8 +134,9 @@ function buildHaRebalanceOffStep(node: string): Step {
 export function planResumeLoadBalancerSteps(temporaryChanges: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
   return temporaryChanges.flatMap((change): readonly Step[] => {
-    if (change.kind === 'proxlb') return [{ id: buildNodeStepId(change.node, 'balancer-on'), kind: 'balancer-on', node: change.node, why }];
+    if (change.kind === 'proxlb')
+      return [{ id: buildNodeStepId(change.node, 'balancer-on'), kind: 'balancer-on', machine: change.node, why }];
     if (change.kind !== 'rebalance') return [];
-    return [{ id: 'pve/cluster/balancer-on', kind: 'balancer-on', balancer: 'ha-manager', node: change.node, why }];
+    return [{ id: 'pve/cluster/balancer-on', kind: 'balancer-on', balancer: 'ha-manager', machine: change.node, why }];
   });
 }

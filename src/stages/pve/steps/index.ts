@@ -30,7 +30,7 @@ import { listKernelWaysBack } from '../../../gates/kernels/damaged-guests.ts';
 
 export const pveStepHandlers: NodeStepHandlers = {
   refresh: createAptRefreshHandler<Step>(async (step, context) => {
-    await recordNodeRefresh(step.node, undefined, context);
+    await recordNodeRefresh(step.machine, undefined, context);
     prefetchStateAfterLastJob(step, context);
   }, tolerateVendorRepositories),
   fetch: createPackageDownloadHandler(prefetchStateAfterLastJob),
@@ -49,7 +49,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   'guard-off': stopRebootAlertTimersHandler,
   // The boot ID from the last cluster observation lets the upgrade detect that the node has rebooted since it was drained.
   upgrade: withLrmDeadlockRecovery({
-    readPartialResult: ({ node, set }, _remembered, context) => readPartialAptUpgrade(node, set, context),
+    readPartialResult: ({ machine: node, set }, _remembered, context) => readPartialAptUpgrade(node, set, context),
     ...createAptUpgradeHandler(
       (node, context) => Promise.resolve(context.getLastBootId(node)),
       (context) => context.prefetchClusterState(),
@@ -60,7 +60,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   'clean-up': createPackageCleanUpHandler(
     'node',
     ({ what }) => what,
-    ({ node }, context) => listKernelWaysBack(node, context.getClusterState()).map(({ workedOn }) => workedOn),
+    ({ machine: node }, context) => listKernelWaysBack(node, context.getClusterState()).map(({ workedOn }) => workedOn),
   ),
   'try-kernel': armKernelTrialBootHandler,
   reboot: rebootHandler,
@@ -76,8 +76,8 @@ export const pveStepHandlers: NodeStepHandlers = {
 
 /** The checks read the cluster state again, which would hide a reboot from the upgrade step. */
 async function repeatNodeChecksUnlessRebooted(step: Step, context: RunContext): Promise<void> {
-  const bootId = await runQuery(getHostShell(context, step.node), bootIdQuery);
-  if (bootId === context.getLastBootId(step.node)) await repeatNodeChecks(step, context);
+  const bootId = await runQuery(getHostShell(context, step.machine), bootIdQuery);
+  if (bootId === context.getLastBootId(step.machine)) await repeatNodeChecks(step, context);
 }
 
 /**

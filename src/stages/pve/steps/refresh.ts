@@ -15,12 +15,13 @@ export async function recordNodeRefresh(node: string, failure: RepositoryFailure
 }
 
 export async function tolerateVendorRepositories(
-  { node }: Pick<Step, 'node'>,
+  { machine }: Pick<Step, 'machine'>,
   { log, cause }: { readonly log: string; readonly cause: string },
   context: RunContext,
 ): Promise<StepProbeResult | undefined> {
   const broken = findBrokenRepositories(log);
-  if (broken === undefined || !(await canNodeDoWithout(broken, getHostShell(context, node), context.getClusterState()))) return undefined;
-  const isRecorded = await recordNodeRefresh(node, { ...broken, cause }, context);
+  if (broken === undefined || !(await canNodeDoWithout(broken, getHostShell(context, machine), context.getClusterState())))
+    return undefined;
+  const isRecorded = await recordNodeRefresh(machine, { ...broken, cause }, context);
   return isRecorded ? { yes: true, detail: `not every repository works: ${cause}` } : undefined;
 }

@@ -40,7 +40,7 @@ function describeFailedRejection(node: string): string {
 }
 
 export const rejectHandler: StepHandler<RejectStep> = {
-  run: async ({ node, versions, reason }, _remembered, context) => {
+  run: async ({ machine: node, versions, reason }, _remembered, context) => {
     const { shell, clock } = context.runtime.ports;
     const { by } = context.state().handover ?? context.state();
     const origin = { reason, atMs: clock.now(), ...omitUndefined({ by }) };
@@ -56,7 +56,7 @@ export const rejectHandler: StepHandler<RejectStep> = {
       });
     }
   },
-  probe: async ({ node, versions }, _remembered, context) => {
+  probe: async ({ machine: node, versions }, _remembered, context) => {
     const rejections = unwrapQueryResultOrThrow(await readRejections(context.runtime.ports.shell));
     const missing = versions.filter(({ package: name, version }) => findRejection(rejections, node, name, version) === undefined);
     return missing.length === 0
@@ -71,7 +71,7 @@ type PinDecision = { readonly keepsPin?: true };
 
 export const pinKernelHandler: StepHandler<PinKernelStep, PinDecision> = {
   remember: async (step, context) => {
-    const { id, node, kernel } = step;
+    const { id, machine: node, kernel } = step;
     const shell = getHostShell(context, node);
     const pins = await runQuery(shell, kernelPinsQuery);
     const isOwn = await isPinOwnOrThrow(step, pins, context);
@@ -80,7 +80,7 @@ export const pinKernelHandler: StepHandler<PinKernelStep, PinDecision> = {
     return (await readPinDuringTrial(shell, findActiveKernelTrialBoot(node, context))).owner === 'trial' ? {} : { keepsPin: true };
   },
   run: async (step, { keepsPin }, context) => {
-    const { node, kernel } = step;
+    const { machine: node, kernel } = step;
     const shell = getHostShell(context, node);
     const results = await runQueries(shell, { pins: kernelPinsQuery, loader: bootLoaderQuery });
     const pins = unwrapQueryResultOrThrow(results.pins);
@@ -92,7 +92,7 @@ export const pinKernelHandler: StepHandler<PinKernelStep, PinDecision> = {
     // Ending the trial in the usual way would make the bad kernel the default.
     if (trial !== undefined) await context.record({ type: 'change.reverted', change: trial });
   },
-  probe: async ({ node, kernel, badKernel }, { keepsPin }, context) => {
+  probe: async ({ machine: node, kernel, badKernel }, { keepsPin }, context) => {
     const shell = getHostShell(context, node);
     const pins = await runQuery(shell, kernelPinsQuery);
     const own = unwrapQueryResultOrThrow(await readRollbackPin(shell, pins));
@@ -116,7 +116,7 @@ export const pinKernelHandler: StepHandler<PinKernelStep, PinDecision> = {
  *
  * @throws PauseError if someone has pinned another kernel than the step would.
  */
-async function isPinOwnOrThrow({ node, kernel }: PinKernelStep, pins: KernelPins, context: RunContext): Promise<boolean> {
+async function isPinOwnOrThrow({ machine: node, kernel }: PinKernelStep, pins: KernelPins, context: RunContext): Promise<boolean> {
   const own = unwrapQueryResultOrThrow(await readRollbackPin(getHostShell(context, node), pins));
   const expected = [kernel, own?.kernel, findActiveKernelTrialBoot(node, context)?.before];
   const foreign = pins.pinnedForNextBoot ?? (expected.includes(pins.pinned) ? undefined : pins.pinned);
@@ -136,8 +136,8 @@ type UnpinDecision = {
 };
 
 export const unpinKernelHandler: StepHandler<UnpinKernelStep, UnpinDecision> = {
-  remember: ({ node }, context) => decideUnpinning(node, context),
-  run: async ({ node }, { lifts, kernel, badKernel }, context) => {
+  remember: ({ machine: node }, context) => decideUnpinning(node, context),
+  run: async ({ machine: node }, { lifts, kernel, badKernel }, context) => {
     if (!lifts) return;
     const next = kernel === undefined || badKernel === undefined ? undefined : { kernel, badKernel };
     const shell = getHostShell(context, node);
@@ -151,7 +151,7 @@ export const unpinKernelHandler: StepHandler<UnpinKernelStep, UnpinDecision> = {
     else if (isPinned && !isOwn) await removeRollbackPinRecord(shell);
     else await liftRollbackPin(shell, unwrapQueryResultOrThrow(results.loader));
   },
-  probe: async ({ node }, { lifts, kernel }, context) => {
+  probe: async ({ machine: node }, { lifts, kernel }, context) => {
     if (!lifts)
       return { yes: true, detail: 'the pin stays, because the later kernel is missing or rejected, or someone has changed the pin' };
     const record = await runQuery(getHostShell(context, node), rollbackPinRecordQuery);

@@ -212,22 +212,22 @@ export async function waitForNodeChecksToPass(
 }
 
 /** Repeats the checks from the beginning of a node's turn, for a step whose start was delayed. */
-export function repeatNodeChecks({ node }: Pick<Step, 'node'>, context: RunContext): Promise<ClusterState> {
-  return waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(context.runtime.config.deadlines.drain));
+export function repeatNodeChecks({ machine }: Pick<Step, 'machine'>, context: RunContext): Promise<ClusterState> {
+  return waitForNodeChecksToPass(machine, context, {}, 0, minutesToMs(context.runtime.config.deadlines.drain));
 }
 
 /** The step condition that no patched node has got worse. A verdict costs several commands, so a complete one is used for some seconds. */
-export async function findUnhealthyNode(step: Pick<Step, 'node' | 'kind'>, context: RunContext): Promise<Obstacle | undefined> {
-  const { node } = step;
+export async function findUnhealthyNode(step: Pick<Step, 'machine' | 'kind'>, context: RunContext): Promise<Obstacle | undefined> {
+  const { machine } = step;
   const { perRun } = context;
   const { clock } = context.runtime.ports;
   // A half-installed node is completed even if another one has got worse. The checks before its reboot still hold it back.
-  if (hasHalfInstalledPackages(node, context.getClusterState())) return undefined;
-  if (perRun.otherNodes?.node !== node || clock.elapsed() - perRun.otherNodes.atMs > minPollIntervalMs) {
+  if (hasHalfInstalledPackages(machine, context.getClusterState())) return undefined;
+  if (perRun.otherNodes?.node !== machine || clock.elapsed() - perRun.otherNodes.atMs > minPollIntervalMs) {
     const found: PatchedNodesVerdict = beginsTurn(step, context)
-      ? { pause: await checkOtherNodes(node, context) }
-      : await checkPatchedNodes('disruption', node, context);
-    perRun.otherNodes = { node, pause: found.pause, atMs: found.isPartial === true ? -Infinity : clock.elapsed() };
+      ? { pause: await checkOtherNodes(machine, context) }
+      : await checkPatchedNodes('disruption', machine, context);
+    perRun.otherNodes = { node: machine, pause: found.pause, atMs: found.isPartial === true ? -Infinity : clock.elapsed() };
   }
   const { pause } = perRun.otherNodes;
   if (pause === undefined) return undefined;
@@ -242,11 +242,11 @@ function hasHalfInstalledPackages(node: string, cluster: ClusterState): boolean 
 }
 
 /** A node's turn has not begun while its drain waits for its first guest, for example during a backup or a hook. */
-function beginsTurn({ node, kind }: Pick<Step, 'node' | 'kind'>, context: RunContext): boolean {
+function beginsTurn({ machine, kind }: Pick<Step, 'machine' | 'kind'>, context: RunContext): boolean {
   const { guests, steps } = context.state();
   const hasBegun =
-    guests.some(({ from, end }) => from === node && end !== 'stayed') ||
-    (['maintenance-on', 'upgrade'] as const).some((earlier) => steps.get(buildNodeStepId(node, earlier))?.status === 'done');
+    guests.some(({ from, end }) => from === machine && end !== 'stayed') ||
+    (['maintenance-on', 'upgrade'] as const).some((earlier) => steps.get(buildNodeStepId(machine, earlier))?.status === 'done');
   return kind === 'maintenance-on' || (kind === 'drain' && !hasBegun);
 }
 
@@ -358,7 +358,7 @@ export function waitForNodeFacts(node: string, context: RunContext, maxStateAgeM
   const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
   // A resumed run must find out how an interrupted upgrade or reboot has ended, before it can safely pause or undo anything.
   const isChanging = [...context.state().steps.values()].some(
-    ({ step, status }) => step.node === node && status === 'in-flight' && (step.kind === 'upgrade' || step.kind === 'reboot'),
+    ({ step, status }) => step.machine === node && status === 'in-flight' && (step.kind === 'upgrade' || step.kind === 'reboot'),
   );
   return waitUntil({ purpose: isChanging ? 'completion' : 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 30_000, poll }, context);
 }
@@ -376,7 +376,7 @@ export async function waitForNodesOnline(context: RunContext): Promise<void> {
   // patched.
   const patched = nodesDone
     .filter(({ stage, packages, rebooted }) => stage === undefined && (packages > 0 || rebooted))
-    .map(({ node }) => node)
+    .map(({ machine }) => machine)
     .filter((node) => !hasLeftCluster(context.getClusterState(), node));
   const plannedVmids = new Set(plan?.nodePlans.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
   if (!(await mayBeMissingQuorumVotes(context))) return;

@@ -126,10 +126,10 @@ export const backUpUnifiControllerHandler: MachineStepHandler = {
     getStepsWithBackup(context).has(step.id) || (await hasRecentBackup(step, context))
       ? { yes: true }
       : { yes: false, evidence: 'the controller has no backup from the last 24 hours', again: true },
-  onTimeout: ({ node, device }, evidence) => ({
+  onTimeout: ({ machine, device }, evidence) => ({
     code: 'reboot.refused',
     reason: {
-      headline: `${node} was not restarted`,
+      headline: `${machine} was not restarted`,
       evidence: `${device?.controller ?? 'its controller'}: ${evidence}`,
       advice: 'create a settings backup in the controller',
     },

@@ -18,13 +18,13 @@ export interface UnifiDeviceSnapshot {
 }
 
 export function getUnifiControllerForStep(
-  { node, device }: MachineStep,
+  { machine, device }: MachineStep,
   { runtime }: RunContext,
 ): { readonly controller: UnifiController; readonly id: NetworkDeviceRef } {
   const controller = device === undefined ? undefined : getUnifiControllerSession(device.controller, runtime);
   if (device !== undefined && controller !== undefined) return { controller, id: device };
   throw new PauseError('reboot.refused', {
-    headline: `cannot log in to the controller of ${node}`,
+    headline: `cannot log in to the controller of ${machine}`,
     evidence: `the credentials for ${device?.controller ?? 'its controller'} cannot be read`,
     advice: cmd`proxroll config check`,
   });
@@ -34,18 +34,18 @@ export async function fetchUnifiDeviceSnapshot(step: MachineStep, context: RunCo
   const { controller, id } = getUnifiControllerForStep(step, context);
   const devices = await fetchUnifiDevices(controller);
   const device = devices.find(({ mac }) => mac === id.mac);
-  if (device === undefined) throw new UnreadableStateError(`${id.controller} does not list ${step.node} at the moment`);
+  if (device === undefined) throw new UnreadableStateError(`${id.controller} does not list ${step.machine} at the moment`);
   return { controller, id, device, devices };
 }
 
 /** Awaits a controller request. An error that needs the administrator, such as a rejected login, becomes a `PauseError` for this device. */
-export async function pauseRunOnUnifiControllerError<T>({ node, device }: MachineStep, request: Promise<T>): Promise<T> {
+export async function pauseRunOnUnifiControllerError<T>({ machine, device }: MachineStep, request: Promise<T>): Promise<T> {
   try {
     return await request;
   } catch (error) {
     if (!(error instanceof WebServiceError) || error.kind !== 'refused') throw error;
     const evidence = `${device?.controller ?? 'its controller'}: ${error.message}`;
-    throw new PauseError('reboot.refused', { headline: `${node} was not restarted`, evidence, advice: error.advice });
+    throw new PauseError('reboot.refused', { headline: `${machine} was not restarted`, evidence, advice: error.advice });
   }
 }
 

@@ -104,14 +104,14 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     if (hasRestarted(device, before)) return;
     if (id.version !== undefined && !isSameFirmwareVersion(device.newer ?? '', id.version))
       throw new PauseError('plan.moved', {
-        headline: `the firmware available for ${step.node} has changed since the plan was made`,
+        headline: `the firmware available for ${step.machine} has changed since the plan was made`,
         evidence: `${device.newer ?? 'none'} instead of ${id.version}`,
         advice: rich`start ${cmd`proxroll run${formatScheduleOption(context.state().schedule?.name)}`} again to make a new plan`,
       });
     // Pending notifications are sent first, because the internet connection is about to go down.
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
-    await throwIfPauseOrCancelRequested(`${step.node} was about to be restarted`, context);
-    assertWindowOpen(`${step.node} was not restarted`, context);
+    await throwIfPauseOrCancelRequested(`${step.machine} was about to be restarted`, context);
+    assertWindowOpen(`${step.machine} was not restarted`, context);
     const { seenAtS = 0 } = device;
     try {
       await pauseRunOnUnifiControllerError(
@@ -142,7 +142,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
             again: true,
           };
         throw new PauseError('reboot.refused', {
-          headline: `${step.node} ignored the command to ${id.version === undefined ? 'restart' : `install ${id.version}`}`,
+          headline: `${step.machine} ignored the command to ${id.version === undefined ? 'restart' : `install ${id.version}`}`,
           evidence: `${id.controller} accepted the command, but the device has not restarted`,
           advice: hasSshLogin || id.version !== undefined ? 'power-cycle the device' : formatDevicePowerCycleHint(id.controller),
         });
@@ -164,7 +164,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
       };
     if (id.version !== undefined && !isSameFirmwareVersion(again.device.version ?? '', id.version))
       throw new PauseError('upgrade.incomplete', {
-        headline: `${step.node} restarted without installing the new firmware`,
+        headline: `${step.machine} restarted without installing the new firmware`,
         evidence: `it runs ${again.device.version ?? 'an unknown version'} instead of ${id.version}`,
         advice: `check the device's status in ${id.controller}`,
       });
@@ -190,7 +190,7 @@ async function restartOverSsh(step: MachineStep, context: RunContext): Promise<v
   });
   if (login === undefined || tried.has(step.id) || login.uptimeS * 1000 <= getStepElapsedMs(step, context)) return;
   if (id.isWayOut === true) await context.runtime.flushNotifications?.();
-  assertWindowOpen(`${step.node} was not restarted`, context);
+  assertWindowOpen(`${step.machine} was not restarted`, context);
   tried.add(step.id);
   accepted.set(step.id, device.seenAtS ?? 0);
   await restartDeviceOverSsh({ shell: context.runtime.ports.shell, host: login.host });
@@ -206,7 +206,7 @@ async function connectOverSsh(
   const started = host === undefined ? unknownValue('the SSH credentials cannot be read') : await readDeviceBoot(host, runtime);
   if (host !== undefined && started.known) return { host, ...started.value };
   const evidence = `the device does not respond to ${step.device?.controller ?? 'its controller'}, and the SSH login failed: ${started.known ? '' : started.why}`;
-  throw new PauseError('reboot.refused', { headline: `${step.node} was not restarted`, evidence, advice: 'power-cycle the device' });
+  throw new PauseError('reboot.refused', { headline: `${step.machine} was not restarted`, evidence, advice: 'power-cycle the device' });
 }
 
 function hasRestarted({ startedAtS }: NetworkDevice, before: StateBeforeRestart): boolean {
@@ -253,7 +253,7 @@ function waitForCommandOutcome(step: MachineStep, before: StateBeforeRestart, se
       // Transient errors are ignored, because the controller itself may be restarting.
       if (!isTransientError(error)) throw error;
     }
-    return { waitingFor: `${step.node} to restart`, onTimeout: () => true };
+    return { waitingFor: `${step.machine} to restart`, onTimeout: () => true };
   };
   const { deadlineMs: timeoutMs } = getStepTimeoutAndRetryLimits(restartUnifiDeviceHandler.traits, context.runtime.config);
   return waitUntil({ purpose: 'completion', timeoutMs, pollMs, createStopError: () => new ProcessStoppedError(step), poll }, context);

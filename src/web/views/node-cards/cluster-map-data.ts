@@ -97,8 +97,8 @@ export function parseClusterLayout(snapshotJson: string): ClusterLayout | undefi
  */
 export function buildClusterMap(state: RunState, layout: ClusterLayout | undefined, isOwnNodeBack = false): ClusterMap {
   const activeSteps = listActingSteps(state);
-  const rebootingNodes = activeSteps.flatMap(({ kind, node }) =>
-    kind === 'reboot' && !(isOwnNodeBack && node === state.node) ? node : [],
+  const rebootingNodes = activeSteps.flatMap(({ kind, machine }) =>
+    kind === 'reboot' && !(isOwnNodeBack && machine === state.node) ? machine : [],
   );
   const machineSteps = activeSteps.filter(isMachineStep);
   const facts: RunFacts = {
@@ -112,7 +112,7 @@ export function buildClusterMap(state: RunState, layout: ClusterLayout | undefin
       ),
     ),
     patchSteps: new Map(machineSteps.flatMap((step) => (step.guest === undefined ? [] : [[step.guest.vmid, step]]))),
-    failedTitles: new Set(state.nodesDone.flatMap(({ node, failed }) => (failed === true ? node : []))),
+    failedTitles: new Set(state.nodesDone.flatMap(({ machine, failed }) => (failed === true ? machine : []))),
   };
   const guests = listKnownGuests(state, layout).flatMap((guest) => mapGuest(guest, facts) ?? []);
   const nodes = new Set([
@@ -125,7 +125,7 @@ export function buildClusterMap(state: RunState, layout: ClusterLayout | undefin
     nodes: [...nodes],
     guests,
     rebootingNodes,
-    restartingMachines: machineSteps.flatMap((step) => (step.guest === undefined && takesMachineDown(step) ? step.node : [])),
+    restartingMachines: machineSteps.flatMap((step) => (step.guest === undefined && takesMachineDown(step) ? step.machine : [])),
   };
 }
 
@@ -154,7 +154,7 @@ function listKnownGuests({ plan, guests: moves }: RunState, layout: ClusterLayou
     ...(layout?.guests ?? []),
     ...(plan?.nodePlans ?? []).flatMap(({ node, guests }) => guests.map(({ vmid, title }) => ({ vmid, title, node }))),
     ...moves.map(({ vmid, title, from }) => ({ vmid, title, node: from })),
-    ...(plan?.machines ?? []).flatMap(({ node: title, steps }) =>
+    ...(plan?.machines ?? []).flatMap(({ machine: title, steps }) =>
       steps.flatMap(({ guest }) => (guest === undefined ? [] : { vmid: guest.vmid, title, node: unknownNode })),
     ),
   ];

@@ -33,7 +33,7 @@ interface NodeCard {
 export function renderClusterMap(map: ClusterMap, state: RunState, rows: readonly MachineStatusRow[], isLive: boolean): SafeHtml {
   if (map.nodes.length === 0) return emptyHtml;
   const cards = map.nodes.map((node): NodeCard => {
-    const row = rows.find((other) => other.node === node && other.stage === undefined);
+    const row = rows.find((other) => other.machine === node && other.stage === undefined);
     const [tone, status] = describeNode(row, map.rebootingNodes.includes(node), state, isLive);
     const [guests, incoming] = [map.guests.filter((guest) => guest.node === node), map.guests.filter(({ target }) => target === node)];
     return { node, row, tone, status, guests, incoming };
@@ -60,7 +60,7 @@ function describeNode(row: MachineStatusRow | undefined, isRebooting: boolean, s
   const { paused, phase } = state;
   if (isRebooting) return ['bad', isLive ? 'down for its reboot' : 'not back from its reboot'];
   if (row === undefined) return ['neutral', 'not in this run'];
-  if (findDrainedNode(state)?.node === row.node) return [isPausedForMaintenance(state) ? 'warn' : 'bad', 'drained'];
+  if (findDrainedNode(state)?.node === row.machine) return [isPausedForMaintenance(state) ? 'warn' : 'bad', 'drained'];
   const { status, step, done } = row;
   if (status === 'waiting') return ['neutral', 'waiting'];
   if (status === 'left') return ['warn', 'skipped'];

@@ -135,12 +135,12 @@ export function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeH
     ${stages.map((stage) => renderTurnList(stage === 'machines' ? 'External machines' : capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}
     ${renderTurnList(
       'Hooks',
-      (plan.hooks ?? []).map((hook) => ({ node: hook.name, facts: [describePlannedHook(hook)] })),
+      (plan.hooks ?? []).map((hook) => ({ machine: hook.name, facts: [describePlannedHook(hook)] })),
     )}
     ${renderTurnList(
       'Skipped',
       skippedMachines.map((skipped) => ({
-        node: skipped.subject,
+        machine: skipped.subject,
         facts: [formatSkipReason(skipped), ...listSkipRemedies(skipped, plan).map((remedy) => rich`next: ${remedy}`)],
       })),
     )}
@@ -156,15 +156,15 @@ function renderTurnList(
   getDurationMs: (node: string) => number | undefined = () => undefined,
 ): SafeHtml {
   if (all.length === 0) return emptyHtml;
-  const lines = all.map(({ node, facts }) => {
-    const ms = getDurationMs(node);
+  const lines = all.map(({ machine, facts }) => {
+    const ms = getDurationMs(machine);
     const time = ms === undefined ? emptyHtml : markup`<span class="soft">about ${formatRoundedMinutes(ms)}</span>`;
-    return markup`<li><b>${node}</b>${time}${facts.map((fact) => markup`<p>${renderAdvice(capitalizeSentence(fact))}</p>`)}</li>`;
+    return markup`<li><b>${machine}</b>${time}${facts.map((fact) => markup`<p>${renderAdvice(capitalizeSentence(fact))}</p>`)}</li>`;
   });
   const [shown, more] = [lines.slice(0, maxUnfoldedTurns), lines.slice(maxUnfoldedTurns)];
   return markup`<h2>${title}</h2>
     <ol class="machines turns">${shown}</ol>
-    ${more.length === 0 ? emptyHtml : markup`<details class="fold" id="more-${all[0]?.node ?? ''}"><summary>${more.length} more</summary><ol class="machines turns" start="${maxUnfoldedTurns + 1}">${more}</ol></details>`}`;
+    ${more.length === 0 ? emptyHtml : markup`<details class="fold" id="more-${all[0]?.machine ?? ''}"><summary>${more.length} more</summary><ol class="machines turns" start="${maxUnfoldedTurns + 1}">${more}</ol></details>`}`;
 }
 
 const maxListedDifferences = 40;

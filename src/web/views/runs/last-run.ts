@@ -39,7 +39,7 @@ export function renderRecentRunResult({ stored, nowMs }: WebUiViewData): SafeHtm
 
 /** A guest that was rolled back and works is no emergency. */
 function getFailureTone(state: RunState): Tone {
-  const failed = buildMachineStatusRows(state).flatMap(({ node, outcome }) => (outcome === 'failed' ? node : []));
+  const failed = buildMachineStatusRows(state).flatMap(({ machine, outcome }) => (outcome === 'failed' ? machine : []));
   const affected = [...failed, ...(state.unhealthy ?? []).map(({ subject }) => subject)];
   const repaired = listRepairedGuests(state);
   return failed.length > 0 && affected.every((machine) => repaired.includes(machine)) ? 'warn' : 'bad';

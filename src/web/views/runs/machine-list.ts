@@ -38,7 +38,7 @@ function groupSimilarRows(rows: readonly MachineStatusRow[]): readonly (readonly
 function renderFoldedGroup(group: readonly MachineStatusRow[], state: RunState): SafeHtml {
   const [first] = group;
   if (first === undefined) return emptyHtml;
-  return markup`<li class="fold ${first.status}"><details class="fold" id="fold-${first.node}"><summary>${group.length} ${first.status}: ${formatTruncatedList(group.map(({ node }) => node))}</summary>
+  return markup`<li class="fold ${first.status}"><details class="fold" id="fold-${first.machine}"><summary>${group.length} ${first.status}: ${formatTruncatedList(group.map(({ machine }) => machine))}</summary>
     <ol class="machines">${group.slice(0, maxFolded).map((row) => renderMachine(row, state))}${group.length > maxFolded ? markup`<li>and ${group.length - maxFolded} more</li>` : emptyHtml}</ol></details></li>`;
 }
 
@@ -50,8 +50,8 @@ function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
       : isLive
         ? getShownMachineResult(row, state).what
         : formatEndedTurn(row, state);
-  if (isPausedForMaintenance(state)) return markup`<li class="working"><b>${row.node}</b> drained${renderSteps(row, state)}</li>`;
-  return markup`<li class="${row.status}"><b>${row.node}</b> ${renderAdvice(text)}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
+  if (isPausedForMaintenance(state)) return markup`<li class="working"><b>${row.machine}</b> drained${renderSteps(row, state)}</li>`;
+  return markup`<li class="${row.status}"><b>${row.machine}</b> ${renderAdvice(text)}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
 }
 
 function formatEndedTurn(row: MachineStatusRow, state: RunState): RichText {

@@ -79,7 +79,7 @@ function renderActiveRun(run: DisplayedRun, map: ClusterMap, data: WebUiViewData
   const { nowMs, stored } = data;
   const progress = stored.cache('progress', Math.floor(nowMs / estimateTtlMs), () => computeRunProgress(state, rows, nowMs, earlierRuns));
   const request = findPendingControlRequest(data, state);
-  const current = (state.plan && rows.find(({ status }) => status === 'working')?.node) ?? 'this step';
+  const current = (state.plan && rows.find(({ status }) => status === 'working')?.machine) ?? 'this step';
   const pauseButton: Button = { action: 'pause', label: `Pause after ${current}`, fields: { run: state.run } };
   const buttons =
     request?.wish === 'cancel'
@@ -176,7 +176,7 @@ function renderInterruptedRun(run: DisplayedRun, map: ClusterMap, viewer: WebUiU
 
 function summarizeOutages(label: string, { rebootingNodes, restartingMachines, guests }: ClusterMap, { steps, phase }: RunState): Tile {
   const notRejoined = [...steps.values()].flatMap(({ status, step }) =>
-    phase === 'paused' && status === 'in-flight' && step.kind === 'rejoin' ? `${step.node} (down or not healthy yet)` : [],
+    phase === 'paused' && status === 'in-flight' && step.kind === 'rejoin' ? `${step.machine} (down or not healthy yet)` : [],
   );
   const machines = [...rebootingNodes, ...notRejoined, ...restartingMachines];
   const titles = guests.filter(({ state }) => state === 'down').map(({ title }) => title);
@@ -220,7 +220,7 @@ function findPendingControlRequest({ rootFacts }: WebUiViewData, { beganAtMs, re
 /** Warns that the page will be unavailable, once the node that serves it is the next to reboot. */
 function renderOwnRebootNotice({ state: { node, steps }, rows }: DisplayedRun): SafeHtml {
   const next = rows.find(({ done, stage }) => done === undefined && stage === undefined);
-  const reboot = next?.node === node ? next.steps.find(({ kind }) => kind === 'reboot') : undefined;
+  const reboot = next?.machine === node ? next.steps.find(({ kind }) => kind === 'reboot') : undefined;
   if (reboot === undefined || steps.get(reboot.id)?.status === 'done') return emptyHtml;
   return markup`<p class="note warn" data-rebooting-node="${node}">This page runs on ${node}. It will be unavailable while ${node} reboots, and will reconnect automatically.</p>`;
 }
@@ -237,7 +237,7 @@ function renderOtherNodeLinks({ rootFacts }: WebUiViewData): SafeHtml {
 
 /** Capitalizes a text unless it starts with the name of a machine or of the timer. */
 function toSentence(text: RichText, { rows }: DisplayedRun): RichText {
-  return capitalizeSentence(text, ['proxroll.timer', ...rows.map(({ node }) => node)]);
+  return capitalizeSentence(text, ['proxroll.timer', ...rows.map(({ machine }) => machine)]);
 }
 
 function renderEvents({ recentLog }: DisplayedRun): SafeHtml {

@@ -35,7 +35,7 @@ const manualRun: RunState = { ...toRunState([began]), run: 'tonight', phase: 'fi
 const timerRun: RunState = { ...manualRun, trigger: 'timer', schedule: nightly, stages: ['guests'], beganAtMs: 0 };
 
 function buildStep(kind: string, stage = 'guests'): MachineStep {
-  return { id: `${stage}/${wiki}/${kind}`, kind: `${stage}:${kind}`, node: wiki, why: '' } as MachineStep;
+  return { id: `${stage}/${wiki}/${kind}`, kind: `${stage}:${kind}`, machine: wiki, why: '' } as MachineStep;
 }
 
 function startStep(kind: string, stage?: string) {
@@ -48,7 +48,7 @@ function withSteps(kinds: readonly string[], result: { readonly commandResult?: 
 }
 
 function withTurn(more: Partial<MachinePatchOutcome> = {}): Pick<RunState, 'nodesDone'> {
-  return { nodesDone: [{ node: wiki, stage: 'guests', packages: 1, rebooted: false, left: [], atMs: 0, ...more }] };
+  return { nodesDone: [{ machine: wiki, stage: 'guests', packages: 1, rebooted: false, left: [], atMs: 0, ...more }] };
 }
 
 function withWarnings(...headlines: readonly string[]): Partial<RunState> {
@@ -60,7 +60,7 @@ function withSkip(reason: Partial<SkipReason>): { readonly plan: Plan } {
 }
 
 function planTurn(kinds: readonly string[], more: Partial<MachinePlan> = {}): MachinePlan {
-  return { stage: 'guests', node: wiki, steps: kinds.map((kind) => buildStep(kind)), plannedWork: [], ...more };
+  return { stage: 'guests', machine: wiki, steps: kinds.map((kind) => buildStep(kind)), plannedWork: [], ...more };
 }
 
 const upgradePlan: Plan = { ...emptyPlan, machines: [planTurn(['upgrade'])] };
@@ -131,7 +131,7 @@ const routineWithProblem = ['routine info: outcome, but wiki and nas still have 
 const infoWithProblem = ['info: outcome, but wiki and nas still have problems'];
 const unchanged = { packages: 0, left: ['work remains'] };
 const obstacle = { headline: 'it is stuck', evidence: '', advice: '' };
-const nodeTurn = { node: 'pve2', packages: 0, rebooted: false, left: [], atMs: 0 };
+const nodeTurn = { machine: 'pve2', packages: 0, rebooted: false, left: [], atMs: 0 };
 
 const knownFailureCases: readonly (readonly [string, Partial<RunState>, readonly string[]])[] = [
   ['a second rollback', withSteps(['upgrade', 'roll-back']), error],

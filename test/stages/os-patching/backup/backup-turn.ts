@@ -19,7 +19,7 @@ export const hourMs = 3_600_000;
 
 export function buildStep(name: MachineStepName, fields: Partial<MachineStep> = {}): MachineStep {
   return {
-    ...createMachineStep('guests', fields.node ?? title, name, backUpGuestHandler, ''),
+    ...createMachineStep('guests', fields.machine ?? title, name, backUpGuestHandler, ''),
     guest: { kind: 'lxc', vmid: 120 },
     ...(name === 'vzdump' ? { backup: { storage: 'nas', leftOut: [] } } : {}),
     ...fields,
@@ -39,9 +39,9 @@ export interface TurnSpec {
 }
 
 export function buildTurnEvents({ done, waiting = [], fields, volume, baseline = {}, end }: TurnSpec): readonly RunEvent[] {
-  const node = fields?.node ?? title;
+  const node = fields?.machine ?? title;
   const steps = [...done, ...waiting].map((name) => buildStep(name as MachineStepName, fields));
-  const machines = [{ stage: 'guests', node, steps, plannedWork: [] }];
+  const machines = [{ stage: 'guests', machine: node, steps, plannedWork: [] }];
   return [
     { type: 'plan.made', plan: { takenAtMs: 0, nodePlans: [], machines, skippedMachines: [] } },
     { type: 'steps.planned', wave: `turn:${node}`, steps },
@@ -55,7 +55,9 @@ export function buildTurnEvents({ done, waiting = [], fields, volume, baseline =
         ...(!/(vzdump|snapshot)$/.test(id) || volume === undefined ? {} : { detail: volume }),
       },
     ]),
-    ...(end === undefined ? [] : [{ type: 'node.done', node, stage: 'guests', packages: 1, rebooted: false, left: [], ...end } as const]),
+    ...(end === undefined
+      ? []
+      : [{ type: 'node.done', machine: node, stage: 'guests', packages: 1, rebooted: false, left: [], ...end } as const]),
   ];
 }
 
@@ -79,7 +81,7 @@ export class BackupTurn {
 storages: { nas: { type: nfs, ${storageYaml} }, zfs: { type: zfspool, content: 'rootdir,images' }${disk === 'thin' ? ', thin: { type: lvmthin, content: rootdir }' : ''} }
 guests: { 120: { kind: ${kind}, name: media, on: pve2, storage: ${disk}, backup: none, ${guestYaml} } }
 config: { guests: { patch: { 120: { name: media, backup: nas } } }, ${configYaml} }`);
-    const step = buildStep('vzdump', { node: kind === 'lxc' ? title : 'vm 120 (media)', guest: { kind, vmid: 120 }, ...options.step });
+    const step = buildStep('vzdump', { machine: kind === 'lxc' ? title : 'vm 120 (media)', guest: { kind, vmid: 120 }, ...options.step });
     await harness.drive(refreshMachineConnectionTarget(step, harness.context));
     return new BackupTurn(harness, step);
   }

@@ -101,7 +101,7 @@ test('covers a snapshot that has got its date in this run', async () => {
 test('lists the open turns of unfinished runs, and all guests of a rollback that has been planned', async () => {
   const site = await ExpirySite.create({ 120: {} });
   const { harness } = site;
-  const done = { type: 'node.done', node: getTitle(122), stage: 'guests', packages: 1, rebooted: false, left: [] } as const;
+  const done = { type: 'node.done', machine: getTitle(122), stage: 'guests', packages: 1, rebooted: false, left: [] } as const;
   await site.addRun('20260226-0400-0001', [...planTurns([120, 121, 122], [120, 122]), done]);
   await site.addRun('20260227-0400-0001', planTurns([123], []), { manualNode: 'pve2' });
   await harness.record(...planTurns([124]));

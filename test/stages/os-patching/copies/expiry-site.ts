@@ -37,7 +37,7 @@ export function planTurns(vmids: readonly number[], begun: readonly number[] = v
   return [
     {
       type: 'plan.made',
-      plan: buildTestPlan({ nodePlans: [], machines: vmids.map((vmid) => buildTestMachinePlan({ node: getTitle(vmid) })) }),
+      plan: buildTestPlan({ nodePlans: [], machines: vmids.map((vmid) => buildTestMachinePlan({ machine: getTitle(vmid) })) }),
     },
     ...begun.map((vmid): RunEvent => ({ type: 'steps.planned', wave: `turn:${getTitle(vmid)}`, steps: [] })),
   ];

@@ -153,7 +153,7 @@ test('prunes a guest that is up to date, and none before there is a plan', async
 
 test('finds the turn of a guest whose name is not known yet', async () => {
   const { turn } = await createPile('vzdump', [verified, verified]);
-  const machines = [buildTestMachinePlan(), buildTestMachinePlan({ node: title, steps: [buildMachineStep('guests:look'), turn.step] })];
+  const machines = [buildTestMachinePlan(), buildTestMachinePlan({ machine: title, steps: [buildMachineStep('guests:look'), turn.step] })];
   await CopyTracker.open(title, turn.harness.context);
   await pruneAfter(
     turn,

@@ -42,9 +42,9 @@ test('lists guests with disks on the machine, but not those with only an ISO ima
 test('ignores an address that the configuration assigns to another machine', () => {
   const config = configSchema.parse({ machines: { nas: { kind: 'omv', host: '192.0.2.5' }, attic: { kind: 'omv', host: '192.0.2.6' } } });
   const claimed = ['192.0.2.5', '192.0.2.6', '198.51.100.7'];
-  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { node: 'attic' }, config), ['192.0.2.6', '198.51.100.7']);
-  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { node: 'nas' }, config), ['192.0.2.5', '198.51.100.7']);
-  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { node: 'ct 110 (web)', guest: { kind: 'lxc', vmid: 110 } }, config), [
+  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { machine: 'attic' }, config), ['192.0.2.6', '198.51.100.7']);
+  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { machine: 'nas' }, config), ['192.0.2.5', '198.51.100.7']);
+  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { machine: 'ct 110 (web)', guest: { kind: 'lxc', vmid: 110 } }, config), [
     '198.51.100.7',
   ]);
 });

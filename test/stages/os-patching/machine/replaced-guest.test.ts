@@ -7,7 +7,7 @@ import { explainReplacedGuest } from '../../../../src/stages/os-patching/machine
 import { guest } from '../../../builders/cluster.ts';
 
 const planned = guest(201, { name: 'app' });
-const step = { id: 'guests/vm 201 (app)/upgrade', node: 'vm 201 (app)', guest: { kind: 'qemu', vmid: 201 } } as MachineStep;
+const step = { id: 'guests/vm 201 (app)/upgrade', machine: 'vm 201 (app)', guest: { kind: 'qemu', vmid: 201 } } as MachineStep;
 const explain = (now: Partial<GuestFacts>, more: Partial<MachineStep> = {}) =>
   explainReplacedGuest({ ...step, ...more }, knownValue([{ ...planned, ...now }]));
 

@@ -54,7 +54,7 @@ function listEvents(turn: GuestTurn, night: number, stage: 'guests' | 'machines'
   const steps = [buildStep('look'), buildStep('snapshot'), { ...buildStep('upgrade'), set }];
   const all = isRolledBack ? [...steps, buildStep('roll-back')] : steps;
   return [
-    { type: 'plan.made', plan: buildTestPlan({ nodePlans: [], machines: [buildTestMachinePlan({ stage, node: title, steps, set })] }) },
+    { type: 'plan.made', plan: buildTestPlan({ nodePlans: [], machines: [buildTestMachinePlan({ stage, machine: title, steps, set })] }) },
     { type: 'steps.planned', wave: `turn:${title}`, steps: all },
     ...all.flatMap(({ id }): readonly RunEvent[] => [
       { type: 'step.started', step: id, why: '', remembered: {} },

@@ -164,7 +164,7 @@ test('leaves the rollback to the next run if LVM cannot be read', async () => {
 
 const outsideHa = (turn: GuestTurn, more: object = {}): TemporaryChange => ({
   kind: 'ha-ignored',
-  node: title,
+  machine: title,
   sid: 'vm:120',
   back: turn.buildStep('ha-on'),
   ...more,

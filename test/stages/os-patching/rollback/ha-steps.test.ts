@@ -140,7 +140,7 @@ test('keeps an HA state that the administrator has set in the meantime', async (
 test("does not take another guest's change, or another kind of change, for its own", async () => {
   const turn = await createHaTurn({ requested: 'ignored' });
   await turn.harness.recordChanges(
-    { kind: 'ha-ignored', node: 'vm 121', sid: 'vm:121', back: turn.buildStep('ha-on') },
+    { kind: 'ha-ignored', machine: 'vm 121', sid: 'vm:121', back: turn.buildStep('ha-on') },
     { kind: 'noout', node: 'vm 120 (shop)' },
   );
   await turn.run('ha-on');

@@ -20,7 +20,7 @@ for (const [snapshot, expected] of [
 test('a machine that is no guest has only its own entry', async () => {
   const turn = await GuestTurn.create({ snapshot: 'if-possible' });
   const { guest: _guest, ...step } = turn.buildStep('prove');
-  assert.equal(isRollbackSetByOwnEntry({ ...step, node: 'nas' }, turn.harness.context), true);
+  assert.equal(isRollbackSetByOwnEntry({ ...step, machine: 'nas' }, turn.harness.context), true);
 });
 
 test('protects a server that only the plan has seen', async () => {

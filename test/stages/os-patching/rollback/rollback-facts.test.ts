@@ -48,7 +48,7 @@ for (const [what, isCommandOnly, answers, expected] of [
   test(`${expected === 'allowed' ? 'allows' : 'refuses'} the rollback of ${what}`, async () => {
     const turn = await createWithSnapshot({ settingsYaml: "checks: ['tcp://:80', 'tcp://:443']" });
     const steps = [{ ...turn.buildStep('update-app'), ...(isCommandOnly && { isCommandOnly }) }];
-    const machines = [buildTestMachinePlan(), buildTestMachinePlan({ node: 'vm 120 (shop)', steps })];
+    const machines = [buildTestMachinePlan(), buildTestMachinePlan({ machine: 'vm 120 (shop)', steps })];
     await turn.harness.record({ type: 'plan.made', plan: buildTestPlan({ machines }) });
     await turn.harness.finishStep(turn.buildStep('look'), undefined, answers && { answers });
     assert.equal(decide(turn), expected);
@@ -192,7 +192,7 @@ test("allows a person's rollback to an old snapshot for four hours after the req
 
 test('refuses the rollback of a guest that somebody would have to unlock', async () => {
   const turn = await createWithSnapshot();
-  const machines = [buildTestMachinePlan({ node: 'vm 120 (shop)', isRollbackLockedOut: true })];
+  const machines = [buildTestMachinePlan({ machine: 'vm 120 (shop)', isRollbackLockedOut: true })];
   await turn.harness.record({ type: 'plan.made', plan: buildTestPlan({ machines }) });
   assert.equal(decide(turn), 'locked-out');
   const { reason } = await turn.harness.driveToPause(

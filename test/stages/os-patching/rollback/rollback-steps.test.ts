@@ -85,7 +85,7 @@ test('saves the log, shuts the guest down, rolls it back and starts it', async (
   const turn = await createWithSnapshot();
   const { harness } = turn;
   const set = buildPackageSet({ changes: [{ name: 'nginx', from: '1', to: '2', origin: 'Debian' }] as never });
-  await harness.record({ type: 'plan.made', plan: buildTestPlan({ machines: [buildTestMachinePlan({ node: 'vm 120 (shop)', set })] }) });
+  await harness.record({ type: 'plan.made', plan: buildTestPlan({ machines: [buildTestMachinePlan({ machine: 'vm 120 (shop)', set })] }) });
   harness.faults.arm({ command: 'journalctl', does: { kind: 'exits', exitCode: 0, stdout: 'nginx has failed\n', stderr: '' } });
   await turn.run('shut-down');
   assert.deepEqual([await turn.probeLater('shut-down'), turn.guest.status], [{ yes: true }, 'stopped']);

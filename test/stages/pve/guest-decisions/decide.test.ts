@@ -3,7 +3,7 @@ import { decideGuestActions } from '../../../../src/stages/pve/guest-decisions/d
 import { change, neverAsked, operation, testDecisions } from './drain/drain-table.ts';
 
 const guest = { node: 'pve1', vmid: 101, kind: 'qemu', title: 'vm 101' } as const;
-const step = { id: 'pve/pve1/return', node: 'pve1', kind: 'return' } as MoveGuestsBackStep;
+const step = { id: 'pve/pve1/return', machine: 'pve1', kind: 'return' } as MoveGuestsBackStep;
 const returning = [change('guest-moved', 101, 'pve1', { to: 'pve2' }), operation('live-migration 101 pve2 pve1')];
 
 testDecisions(

@@ -39,7 +39,7 @@ function emptied(
   node = 'pve1',
   more: { readonly sparesStopped?: true } = {},
 ): readonly PastEvent[] {
-  const step: Step = { id: `pve/${node}/${kind}`, kind, node, why: 'it reboots', ...more };
+  const step: Step = { id: `pve/${node}/${kind}`, kind, machine: node, why: 'it reboots', ...more };
   return [...stepStarted(ago, step), [ago, { type: 'step.done', step: step.id, how: 'ran', tookMs: 0 }]];
 }
 

@@ -171,7 +171,7 @@ for (const [what, node, patched, tasks, isBlamed] of [
   ['it is the node that is being drained', 'pve1', 'pve1', [failedStart('qmstart', 'pve1')], false],
 ] as const)
   test(`${isBlamed ? 'blames' : 'does not blame'} the node of an abandoned guest if ${what}`, () => {
-    const journal = [[[30, { type: 'node.done', node: patched, packages: 1, rebooted: true, left: [] }]]] as const;
+    const journal = [[[30, { type: 'node.done', machine: patched, packages: 1, rebooted: true, left: [] }]]] as const;
     const situation = buildDrainSituation({ ...withTasks([on(node, 101, { ...inError, ...stopped })], tasks), journal });
     const { failedGuests, failedOn } = findGuestAbandonedByHa(drainStep, situation)?.draft ?? assert.fail('no pause');
     assert.deepEqual([failedGuests, failedOn], isBlamed ? [[101], 'pve2'] : [undefined, undefined]);

@@ -19,7 +19,7 @@ import { buildSituation, minuteMs, monotonicNowMs, wallNowMs, type PastEvent, ty
 type GuestOverrides = Parameters<typeof guest>[1];
 type Task = ReturnType<Observation['tasks']>[number];
 
-export const returnStep: MoveGuestsBackStep = { id: 'pve/pve1/return', kind: 'return', node: 'pve1', why: 'its guests are away' };
+export const returnStep: MoveGuestsBackStep = { id: 'pve/pve1/return', kind: 'return', machine: 'pve1', why: 'its guests are away' };
 export const revertStep: MoveGuestsBackStep = { ...returnStep, id: 'put-back/pve1/return' };
 
 export const down = { status: knownValue({ kind: 'stopped' } as const) } as const;
@@ -93,7 +93,7 @@ export function shutDown(vmid = 101, details: ChangeDetails = {}): readonly Past
 }
 
 export function stepPlanned(ago: number, step: Step): PastEvent {
-  return [ago, { type: 'steps.planned', wave: `turn:${step.node}`, steps: [step] }];
+  return [ago, { type: 'steps.planned', wave: `turn:${step.machine}`, steps: [step] }];
 }
 
 export function stepStarted(ago: number, step: Step, remembered: RunEventPayload<'step.started'>['remembered'] = {}): readonly PastEvent[] {
@@ -102,7 +102,7 @@ export function stepStarted(ago: number, step: Step, remembered: RunEventPayload
 
 /** The journal of an HA maintenance of pve1, which began while these services ran there. */
 export function maintenanceBegan(...services: readonly string[]): readonly PastEvent[] {
-  return stepStarted(90, { id: 'pve/pve1/maintenance-on', kind: 'maintenance-on', node: 'pve1', why: 'it reboots' }, { services });
+  return stepStarted(90, { id: 'pve/pve1/maintenance-on', kind: 'maintenance-on', machine: 'pve1', why: 'it reboots' }, { services });
 }
 
 /** A plan with only the fields that a return reads. */

@@ -9,7 +9,7 @@ import {
 import { EngineHarness } from '../../../engine/harness.ts';
 import { withPlainText } from '../../../support/plain-text.ts';
 
-const step = { id: 'pve/pve2/maintenance-on', kind: 'maintenance-on', node: 'pve2', why: '' } as const;
+const step = { id: 'pve/pve2/maintenance-on', kind: 'maintenance-on', machine: 'pve2', why: '' } as const;
 const oneReplica = 'replicas: { pve3: { age: 5m } }';
 const twoReplicas = 'replicas: { pve1: { age: 5m }, pve3: { age: 5m } }';
 

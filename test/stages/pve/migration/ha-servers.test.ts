@@ -13,7 +13,7 @@ import { EngineHarness, runInlineScenario } from '../../../engine/harness.ts';
 import { buildTestNodePlan, buildTestPlan } from '../../../builders/plans.ts';
 import { executeStep } from '../../../../src/engine/steps/execute-step.ts';
 
-const step = { id: 'pve/pve2/maintenance-on', kind: 'maintenance-on', node: 'pve2', why: '' } as const;
+const step = { id: 'pve/pve2/maintenance-on', kind: 'maintenance-on', machine: 'pve2', why: '' } as const;
 const dropped = { command: 'crm-command migrate', does: { kind: 'exits', exitCode: 0, stdout: '', stderr: '' } } as const;
 
 function createNameServers(yaml = '', memory = '2GiB', otherNode = ''): Promise<EngineHarness> {

@@ -211,7 +211,7 @@ test('discards the observation if admitting has probed a guest', async () => {
 
 test('counts a disruption towards the turn that it names, or that is moving guests, or else that of its node', async () => {
   const { harness, perform, getGuest } = await createFixture(noteHook);
-  const step = (node: string, kind: string) => ({ id: `pve/${node}/${kind}`, kind, node, why: '' }) as Step;
+  const step = (node: string, kind: string) => ({ id: `pve/${node}/${kind}`, kind, machine: node, why: '' }) as Step;
   await perform({ kind: 'begin-disruption', guest: getGuest(102) });
   await harness.startStep(step('pve1', 'return'));
   await harness.startStep(step('pve1', 'stop-guests'));
@@ -240,7 +240,7 @@ test('makes a late announcement of the reboot before the first guest that was no
   await harness.record({
     type: 'steps.planned',
     wave: 'after:pve2',
-    steps: [{ id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' }],
+    steps: [{ id: 'pve/pve2/reboot', kind: 'reboot', machine: 'pve2', why: '' }],
   });
   const countAfter = async (vmid: number): Promise<number> => {
     await perform({ kind: 'begin-disruption', guest: getGuest(vmid) });

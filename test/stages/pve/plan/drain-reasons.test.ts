@@ -115,7 +115,9 @@ test('does not let the approval of a drain of HA guests cover a full drain', () 
   const plan = planWithHaGuest(['qemu-server'], {}, {}, haInMaintenance);
   const nodePlans = plan.nodePlans.map((nodePlan) => ({
     ...nodePlan,
-    steps: nodePlan.steps.map((step) => (step.kind === 'drain' ? { id: step.id, kind: step.kind, node: step.node, why: step.why } : step)),
+    steps: nodePlan.steps.map((step) =>
+      step.kind === 'drain' ? { id: step.id, kind: step.kind, machine: step.machine, why: step.why } : step,
+    ),
   }));
   assert.notEqual(computePlanDigest({ ...plan, nodePlans }), computePlanDigest(plan));
 });

@@ -14,11 +14,11 @@ const listIds = (rollback: Rollback) => planRollbackSteps('pve2', { ...config(),
 test('rejects the bad kernel before it pins the previous one', () => {
   const reason = 'pve2 was rolled back to kernel 6.14.11-4-pve';
   assert.deepEqual(planRollbackSteps('pve2', { ...config(), ...forRollback(ofKernel) }), [
-    { id: 'pve/pve2/reject', kind: 'reject', node: 'pve2', why: 'proxmox-kernel-6.17 6.17.4-2', versions: rejects, reason },
+    { id: 'pve/pve2/reject', kind: 'reject', machine: 'pve2', why: 'proxmox-kernel-6.17 6.17.4-2', versions: rejects, reason },
     {
       id: 'pve/pve2/pin-kernel',
       kind: 'pin-kernel',
-      node: 'pve2',
+      machine: 'pve2',
       why: '6.14.11-4-pve instead of 6.17.4-2-pve',
       kernel: good,
       badKernel: bad,
@@ -45,7 +45,7 @@ function planUnpinning(...pendingPackages: readonly string[]) {
 }
 
 test('lifts or moves the pin only if a later kernel arrives', () => {
-  const step = { id: 'pve/pve2/unpin-kernel', kind: 'unpin-kernel', node: 'pve2' };
+  const step = { id: 'pve/pve2/unpin-kernel', kind: 'unpin-kernel', machine: 'pve2' };
   assert.deepEqual(planUnpinning('bash'), []);
   assert.deepEqual(planUnpinning('proxmox-kernel-6.17.4-3-pve-signed'), [
     { ...step, why: '6.17.4-3-pve replaces the kernel that was rolled back' },

@@ -19,7 +19,7 @@ const turn = (node: string, kernel: string): RunEvent => ({
   steps: [],
   before: baseline(kernel),
 });
-const done = (node: string): RunEvent => ({ type: 'node.done', node, packages: 1, rebooted: true, left: [] });
+const done = (node: string): RunEvent => ({ type: 'node.done', machine: node, packages: 1, rebooted: true, left: [] });
 const toGood = {
   kind: 'kernel',
   node: 'pve2',
@@ -169,8 +169,8 @@ test('returns a package to its version before the upgrade of this node', async (
   const upgrade = (node: string, from: string): RunEvent => {
     const set = { changes: [{ name: 'pve-qemu-kvm', from, to: '10.1.2-4', origin: 'Proxmox' }], removals: [], keptBack: [] };
     const steps = [
-      { id: `pve/${node}/unpin-kernel`, kind: 'unpin-kernel', node, why: '' },
-      { id: `pve/${node}/upgrade`, kind: 'upgrade', node, why: '', set },
+      { id: `pve/${node}/unpin-kernel`, kind: 'unpin-kernel', machine: node, why: '' },
+      { id: `pve/${node}/upgrade`, kind: 'upgrade', machine: node, why: '', set },
     ] as const;
     return { type: 'steps.planned', wave: `before:${node}`, steps };
   };
@@ -236,7 +236,7 @@ test('rejects each package that goes back with a meta package, if their source h
   const { apt } = harness.world.node('pve2');
   for (const pending of apt.pending) apt.markInstalled(pending);
   const set = { changes: names.map((name) => ({ name, from: '1', to: '2', origin: 'Proxmox' })), removals: [], keptBack: [] };
-  const steps = [{ id: 'pve/pve2/upgrade', kind: 'upgrade', node: 'pve2', why: '', set }] as const;
+  const steps = [{ id: 'pve/pve2/upgrade', kind: 'upgrade', machine: 'pve2', why: '', set }] as const;
   await addRun([{ type: 'steps.planned', wave: 'before:pve2', steps }, finished]);
   const result = await resolve({ package: 'tools' });
   assert.deepEqual('rejects' in result ? result.rejects : result, [

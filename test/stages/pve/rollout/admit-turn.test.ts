@@ -7,7 +7,7 @@ import { EngineHarness } from '../../../engine/harness.ts';
 
 test('a node that does not answer after a resume is not taken for one that has rebooted', async () => {
   const harness = await EngineHarness.create();
-  const reboot = { id: buildNodeStepId('pve2', 'reboot'), kind: 'reboot', node: 'pve2', why: 'a new kernel' } as Step;
+  const reboot = { id: buildNodeStepId('pve2', 'reboot'), kind: 'reboot', machine: 'pve2', why: 'a new kernel' } as Step;
   const wave = { wave: buildWaveName('after', 'pve2'), steps: [reboot] };
   await harness.record({ type: 'steps.planned', ...wave });
   await harness.record({ type: 'step.started', step: reboot.id, why: '', remembered: { bootId: harness.world.node('pve2').bootId } });

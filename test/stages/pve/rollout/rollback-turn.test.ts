@@ -18,7 +18,7 @@ const kernel: Rollback = { kind: 'kernel', node: 'pve2', from: bad, to: good, re
 const fallenBack: Rollback = { ...kernel, runsPreviousKernel: true };
 const drained: Rollback = { ...fallenBack, inherited: [{ kind: 'guest-left', vmid: 110, guest: 'qemu', title: 'vm 110', home: 'pve2' }] };
 const nano: Rollback = { kind: 'package', node: 'pve2', name: 'nano', from: '2', to: '1', chosen: ['nano=1'], rejects: [] };
-const buildStep = (kind: NodeStepKind): Step => ({ id: buildNodeStepId('pve2', kind), kind, node: 'pve2', why: '' }) as Step;
+const buildStep = (kind: NodeStepKind): Step => ({ id: buildNodeStepId('pve2', kind), kind, machine: 'pve2', why: '' }) as Step;
 const [reject, pin, drain, reboot] = [buildStep('reject'), buildStep('pin-kernel'), buildStep('drain'), buildStep('reboot')];
 const pinned = { 'pinned-kernel': good };
 

@@ -18,7 +18,7 @@ export async function createTimerRun(events: readonly RunEvent[], yaml = '{}'): 
 export function buildStepEvents(kind: 'upgrade' | 'reboot' | 'rejoin', status: 'planned' | 'started' | 'done'): readonly RunEvent[] {
   const id = buildNodeStepId('pve2', kind);
   const events: readonly RunEvent[] = [
-    { type: 'steps.planned', wave: 'turn:pve2', steps: [{ id, kind, node: 'pve2', why: '', set: buildPackageSet() } as Step] },
+    { type: 'steps.planned', wave: 'turn:pve2', steps: [{ id, kind, machine: 'pve2', why: '', set: buildPackageSet() } as Step] },
     { type: 'step.started', step: id, why: '', remembered: {} },
     { type: 'step.done', step: id, how: 'ran', tookMs: 0 },
   ];
@@ -34,7 +34,7 @@ export function buildChangeEvent(change: TemporaryChange): RunEvent {
 }
 
 export function buildTurnEnd(node: string, more: Partial<Extract<RunEvent, { type: 'node.done' }>> = {}): RunEvent {
-  return { type: 'node.done', node, packages: 1, rebooted: false, left: [], ...more };
+  return { type: 'node.done', machine: node, packages: 1, rebooted: false, left: [], ...more };
 }
 
 export function buildBlocker(check: string, subject = 'pve2'): Finding {

@@ -13,13 +13,13 @@ function listGroupNodes(...events: readonly RunEvent[]): readonly string[] | und
   assert.ok(first !== undefined);
   const state = replayJournalEntries([first, ...events.map((event) => ({ ...first, event }))]);
   assert.ok(state !== undefined);
-  return findJournaledGroupSteps(state, 'balancer-off')?.map(({ node }) => node);
+  return findJournaledGroupSteps(state, 'balancer-off')?.map(({ machine }) => machine);
 }
 
 const planned: RunEvent = {
   type: 'steps.planned',
   wave: 'balancer-off',
-  steps: ['pve1', 'pve2'].map((node) => ({ id: `pve/${node}/balancer-off`, kind: 'balancer-off', node, why: '' }) as const),
+  steps: ['pve1', 'pve2'].map((node) => ({ id: `pve/${node}/balancer-off`, kind: 'balancer-off', machine: node, why: '' }) as const),
 };
 
 test('finds the steps of a group only once it has been planned', () => {
@@ -28,5 +28,5 @@ test('finds the steps of a group only once it has been planned', () => {
 });
 
 test('leaves out the unfinished step of a node whose turn has ended', () => {
-  assert.deepEqual(listGroupNodes(planned, { type: 'node.done', node: 'pve1', packages: 0, rebooted: false, left: [] }), ['pve2']);
+  assert.deepEqual(listGroupNodes(planned, { type: 'node.done', machine: 'pve1', packages: 0, rebooted: false, left: [] }), ['pve2']);
 });

@@ -6,7 +6,7 @@ import { haMaintenanceOnHandler } from '../../../../src/stages/pve/steps/ha/ha-m
 import { returnGuestsHandler } from '../../../../src/stages/pve/steps/return/return-guests.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 
-const drain = { id: 'pve/pve3/drain', kind: 'drain', node: 'pve3', why: '' } as const;
+const drain = { id: 'pve/pve3/drain', kind: 'drain', machine: 'pve3', why: '' } as const;
 
 /** Upgrades QEMU on pve3, where vm 103 runs. */
 async function createPatchedNode(yaml = ''): Promise<EngineHarness> {
@@ -32,7 +32,7 @@ for (const [isRestarted, node] of [
     const harness = await createPatchedNode();
     await harness.recordChanges({ kind: 'guest-moved', vmid: 103, guest: 'qemu', title: 'vm 103', home: 'pve2', to: 'pve3' });
     if (isRestarted) await restart(harness);
-    const step = { id: 'put-back/pve2/return', kind: 'return', node: 'pve2', why: '' } as const;
+    const step = { id: 'put-back/pve2/return', kind: 'return', machine: 'pve2', why: '' } as const;
     await harness.startStep(step);
     await harness.drive(returnGuestsHandler.run(step, {}, harness.context));
     assert.deepEqual([harness.world.guest(103).node, countRefusals(harness)], [node, 0]);
@@ -53,7 +53,7 @@ test('HA maintenance is not requested for a restarted VM that no node can take',
   await harness.advance(60_000);
   await harness.runByHand('pve3', 'ha-manager', 'set', 'vm:103', '--state', 'started');
   await harness.advance(60_000);
-  const step = { id: 'pve/pve3/maintenance-on', kind: 'maintenance-on', node: 'pve3', why: '' } as const;
+  const step = { id: 'pve/pve3/maintenance-on', kind: 'maintenance-on', machine: 'pve3', why: '' } as const;
   await harness.startStep(step);
   const { reason } = await harness.driveToPause(haMaintenanceOnHandler.run(step, { services: [] }, harness.context));
   assert.match(reason.evidence, /it was started as pc-i440fx-10\.1/);

@@ -10,9 +10,9 @@ import { bad, buildBadKernelWorld, fixed, good, oldest } from '../rollback/bad-k
 import { isRichText } from '../../../../src/model/text/rich-text.ts';
 
 const versions = ['6.17.4-1', '6.17.4-2'].map((version) => ({ package: 'proxmox-kernel-6.17', version }));
-const reject: RejectStep = { id: 'pve/pve2/reject', kind: 'reject', node: 'pve2', why: '', versions, reason: 'it hangs' };
-const pin: PinKernelStep = { id: 'pve/pve2/pin-kernel', kind: 'pin-kernel', node: 'pve2', why: '', kernel: good, badKernel: bad };
-const unpin: UnpinKernelStep = { id: 'pve/pve2/unpin-kernel', kind: 'unpin-kernel', node: 'pve2', why: '' };
+const reject: RejectStep = { id: 'pve/pve2/reject', kind: 'reject', machine: 'pve2', why: '', versions, reason: 'it hangs' };
+const pin: PinKernelStep = { id: 'pve/pve2/pin-kernel', kind: 'pin-kernel', machine: 'pve2', why: '', kernel: good, badKernel: bad };
+const unpin: UnpinKernelStep = { id: 'pve/pve2/unpin-kernel', kind: 'unpin-kernel', machine: 'pve2', why: '' };
 const recordPath = '/etc/kernel/proxroll-pin';
 const update = '6.14.11-5-pve';
 

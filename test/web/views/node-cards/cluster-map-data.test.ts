@@ -40,7 +40,7 @@ const patch = (kind: MachineStepName): readonly RunEvent[] => {
     {
       type: 'steps.planned',
       wave: `turn:${guest.title}`,
-      steps: [{ id, node: guest.title, kind: `guests:${kind}`, why: '', awaited: '', guest: { kind: 'qemu', vmid: 101 } }],
+      steps: [{ id, machine: guest.title, kind: `guests:${kind}`, why: '', awaited: '', guest: { kind: 'qemu', vmid: 101 } }],
     },
     { type: 'step.started', step: id, why: '', remembered: {} },
   ];

@@ -11,8 +11,8 @@ import { findMachinePlan } from '../../../../engine/turns/turn-updates.ts';
 /** Returns the pins that apply to the command now. They include the updates for which apt would otherwise remove a rejected package. */
 export async function readAptPins(step: MachineStep, context: RunContext): Promise<readonly WithheldVersion[]> {
   if ((step.packageManager ?? 'apt') !== 'apt') return [];
-  const shell = getHostShell(context, step.node);
-  const planned = findMachinePlan(step.node, context.state())?.set ?? emptyPackageSet;
+  const shell = getHostShell(context, step.machine);
+  const planned = findMachinePlan(step.machine, context.state())?.set ?? emptyPackageSet;
   // The plan has no set for a machine that had no updates. With `upgrade: command`, an approval covers the command and no versions.
   const lacksPin = step.isCommandOnly !== true && context.runtime.config.spec?.approval?.versions !== undefined && !hasApprovalPin(planned);
   const pins = unwrapQueryResultOrThrow(await readWithheldVersions(lacksPin ? pinToOwnChanges(planned) : planned, shell));

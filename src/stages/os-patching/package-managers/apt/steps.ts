@@ -36,10 +36,10 @@ import { cmd, rich } from '../../../../model/text/rich-text.ts';
 const aptUpgradeHandler = createAptUpgradeHandler();
 const withPackageSet = (step: MachineStep) => ({ ...step, set: step.set ?? emptyPackageSet });
 
-async function recordRefresh({ node }: MachineStep, failure: RepositoryFailure | undefined, context: RunContext): Promise<boolean> {
+async function recordRefresh({ machine }: MachineStep, failure: RepositoryFailure | undefined, context: RunContext): Promise<boolean> {
   return recordBrokenRepositories(
-    getHostShell(context, node),
-    await readRecordBeforeRun(node, context),
+    getHostShell(context, machine),
+    await readRecordBeforeRun(machine, context),
     failure,
     context.runtime.ports,
     context.getClusterState(),
@@ -58,7 +58,7 @@ export const refreshMachinePackageListsHandler = withStepTraits(
       // An ended release may have no repository left, which is no new failure each night.
       const goesOn =
         isRecorded &&
-        (broken.areOthersRefreshed || (await findEndedRelease(getHostShell(context, step.node), context.runtime.ports)) !== undefined);
+        (broken.areOthersRefreshed || (await findEndedRelease(getHostShell(context, step.machine), context.runtime.ports)) !== undefined);
       return goesOn ? { yes: true, detail: `not every repository works: ${cause}` } : undefined;
     },
   ),
@@ -76,23 +76,23 @@ async function waitForBusyDpkg(node: string, context: RunContext): Promise<StepP
 export const downloadMachinePackagesHandler = withStepTraits(
   { ...propertiesByStepKind.fetch, awaited: 'the packages to download' },
   {
-    run: ({ node, set }, _memo, context) =>
+    run: ({ machine, set }, _memo, context) =>
       startSystemdJob(
-        getHostShell(context, node),
+        getHostShell(context, machine),
         downloadUnitName(context.state().run),
         withAptPins(distUpgradeArgv('download-only', set?.chosen), set?.pins),
       ),
-    probe: async ({ node }, _memo, context) => {
-      const [hostShell, unit] = [getHostShell(context, node), downloadUnitName(context.state().run)];
+    probe: async ({ machine }, _memo, context) => {
+      const [hostShell, unit] = [getHostShell(context, machine), downloadUnitName(context.state().run)];
       const job = await readSystemdJobState(hostShell, unit);
-      if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
-      if (job.kind === 'succeeded') await readDownloadedChangelogs(node, context);
+      if (job.kind === 'working') return buildJobStillRunningResult(unit, machine);
+      if (job.kind === 'succeeded') await readDownloadedChangelogs(machine, context);
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
       if (job.kind === 'succeeded') return { yes: true };
       if (job.kind === 'absent')
-        return (await waitForBusyDpkg(node, context)) ?? { yes: false, evidence: `${unit} is not running on ${node}`, again: true };
+        return (await waitForBusyDpkg(machine, context)) ?? { yes: false, evidence: `${unit} is not running on ${machine}`, again: true };
       if (job.failure.kind === 'locked')
-        return (await waitForBusyDpkg(node, context)) ?? buildPackageLockRetryResult('apt', node, job.failure.by);
+        return (await waitForBusyDpkg(machine, context)) ?? buildPackageLockRetryResult('apt', machine, job.failure.by);
       return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
     },
     onTimeout: createPauseOnTimeoutHandler(
@@ -106,8 +106,11 @@ export const downloadMachinePackagesHandler = withStepTraits(
 const aptFailureCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete'];
 
 /** Returns whether apt failed before dpkg changed anything, for example because of a full disk, a lock or a mirror. */
-async function isUntouched({ node, set = emptyPackageSet }: MachineStep, context: RunContext): Promise<boolean> {
-  const { audit, installed } = await runQueries(getHostShell(context, node), { audit: dpkgAuditQuery, installed: installedPackagesQuery });
+async function isUntouched({ machine, set = emptyPackageSet }: MachineStep, context: RunContext): Promise<boolean> {
+  const { audit, installed } = await runQueries(getHostShell(context, machine), {
+    audit: dpkgAuditQuery,
+    installed: installedPackagesQuery,
+  });
   if (!audit.known || !installed.known || audit.value !== '') return false;
   return set.changes.every(({ name, from }) => installed.value[stripArchitecture(name)] === from);
 }

@@ -62,7 +62,7 @@ function listUnfinishedBackups({ steps, droppedSteps, nodesDone, lastAtMs }: Run
   return [...steps.values(), ...droppedSteps].flatMap((stepState) => {
     const { step } = stepState;
     if (stepState.status !== 'in-flight' || !isMachineStep(step) || step.backup === undefined || step.guest === undefined) return [];
-    const toMs = nodesDone.find(({ node }) => node === step.node)?.atMs ?? lastAtMs;
+    const toMs = nodesDone.find(({ machine }) => machine === step.machine)?.atMs ?? lastAtMs;
     return [{ vmid: step.guest.vmid, fromMs: stepState.firstAtMs ?? stepState.startedAtMs, toMs }];
   });
 }

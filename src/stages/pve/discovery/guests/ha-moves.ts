@@ -53,10 +53,10 @@ export function findOpenHaMaintenanceTurn({ steps, droppedSteps, nodesDone }: Ru
   const begun = [...droppedSteps, ...steps.values()].filter(({ step }) => step.kind === 'maintenance-on');
   const turns = begun.flatMap((known) => {
     const sinceMs = known.firstAtMs ?? (known.status === 'waiting' ? undefined : known.startedAtMs);
-    return sinceMs === undefined ? [] : [{ node: known.step.node, sinceMs }];
+    return sinceMs === undefined ? [] : [{ node: known.step.machine, sinceMs }];
   });
   const last = turns.at(-1);
-  return nodesDone.some(({ node, givenUp }) => node === last?.node && givenUp !== true) ? undefined : last;
+  return nodesDone.some(({ machine, givenUp }) => machine === last?.node && givenUp !== true) ? undefined : last;
 }
 
 /** Lists the guests that the HA manager moves for this node's maintenance. */

@@ -91,7 +91,7 @@ function passGate(
   const verdict = situation.observed.gate(guest, cluster, {});
   if (verdict.kind === 'proceed') return [rememberGuest(guest.vmid, { blockingWork: undefined }), ...proceed()];
   if (verdict.kind === 'wait') return [rememberGuest(guest.vmid, { blockingWork: `${title}: ${verdict.why}` })];
-  return [requestPause(situation, createUnsafeRebootPause({ node: title }, verdict))];
+  return [requestPause(situation, createUnsafeRebootPause({ machine: title }, verdict))];
 }
 
 function migrate(

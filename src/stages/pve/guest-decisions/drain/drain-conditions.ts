@@ -7,13 +7,13 @@ import { mustWatchServers } from './ha-evacuation.ts';
 import type { Situation } from '../situation.ts';
 
 /** The node could not be upgraded or rebooted anyway, so the run pauses without waiting for a guest that cannot leave yet. */
-export function pauseIfWindowClosed({ node }: DrainStep, situation: Situation): GuestDecision | undefined {
+export function pauseIfWindowClosed({ machine: node }: DrainStep, situation: Situation): GuestDecision | undefined {
   const pause = findClosedWindowPause(`the drain of ${node} was not finished`, situation.config, situation.timeline.nowMs);
   return pause && { actions: [requestPause(situation, pause)] };
 }
 
 /** Lets nothing begin while an alert in `alertmanager.wait_for` fires or a patched node is worse, and pauses the run if that lasts. */
-export function waitForObstacles({ node }: DrainStep, situation: Situation): GuestDecision | undefined {
+export function waitForObstacles({ machine: node }: DrainStep, situation: Situation): GuestDecision | undefined {
   const { nowMs, observed } = situation;
   const { obstacleHold, maintenanceHold } = situation.memory;
   const obstacle = observed.obstacle(node);

@@ -20,7 +20,7 @@ export function formatManualDrainAdvice(node: string): string {
 export function listDrainObstacles(step: DrainStep, situation: Situation): readonly DrainObstacle[] {
   const found = listGuestsBlockingDrain(step, situation).map((guest) => findObstacle(guest, step, situation));
   const known = found.flatMap((obstacle) => obstacle ?? []);
-  return known.length > 0 && known.length === found.length ? known : [...known, { advice: formatManualDrainAdvice(step.node) }];
+  return known.length > 0 && known.length === found.length ? known : [...known, { advice: formatManualDrainAdvice(step.machine) }];
 }
 
 function findObstacle(guest: GuestFacts, step: DrainStep, situation: Situation): DrainObstacle | undefined {

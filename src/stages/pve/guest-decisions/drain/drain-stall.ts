@@ -32,7 +32,7 @@ export function watchForStall(
   if (nowMs - stall.checkedAtMs < stallTimeoutMs) return undefined;
   const isDraining = phase === undefined;
   const stuck = isDraining
-    ? (findHaGuestStuckOnLock(step.node, situation) ?? findHaMoveThatKeepsFailing(step, remaining, situation))
+    ? (findHaGuestStuckOnLock(step.machine, situation) ?? findHaMoveThatKeepsFailing(step, remaining, situation))
     : undefined;
   if (stuck !== undefined) return { actions: [requestPause(situation, stuck)] };
   const text = `no guest has moved for ${stallTimeoutMs / 60_000} minutes: ${waitingFor}`;
@@ -40,7 +40,7 @@ export function watchForStall(
     ? `the drain times out after ${config.deadlines.drain} min in total`
     : 'the run waits for that before it pauses';
   const advice = rich`${formatStallAdvice(remaining)}; ${outlook}`;
-  return { actions: [restartTimer(true), ...(stall.hasWarned ? [] : [warn(step.node, text, advice, { isDelay: true })])] };
+  return { actions: [restartTimer(true), ...(stall.hasWarned ? [] : [warn(step.machine, text, advice, { isDelay: true })])] };
 }
 
 function formatStallAdvice(remaining: readonly GuestFacts[]): RichText {

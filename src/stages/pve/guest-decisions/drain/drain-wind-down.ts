@@ -39,7 +39,11 @@ export function decideDrainWindDown(step: DrainStep, situation: Situation): Gues
 }
 
 /** This comes before any wait, because the HA manager would meanwhile act on the request. */
-function callOffMaintenance({ node }: DrainStep, interruption: DrainInterruption, { run, memory }: Situation): GuestDecision | undefined {
+function callOffMaintenance(
+  { machine: node }: DrainStep,
+  interruption: DrainInterruption,
+  { run, memory }: Situation,
+): GuestDecision | undefined {
   if (!hasOwnHaMaintenance(node, run) || memory.withdrawnFor === interruption) return undefined;
   return {
     actions: [
@@ -49,7 +53,7 @@ function callOffMaintenance({ node }: DrainStep, interruption: DrainInterruption
   };
 }
 
-function waitForOperations({ node }: DrainStep, why: string, situation: Situation): GuestDecision | undefined {
+function waitForOperations({ machine: node }: DrainStep, why: string, situation: Situation): GuestDecision | undefined {
   const { pause, hasWarnedOfPause } = situation.memory;
   const titles = listAwaitedOperations(situation)
     .map(({ title }) => title)
@@ -95,7 +99,7 @@ function waitForLockedGuests(step: DrainStep, down: readonly GuestMidMove[], why
   );
 }
 
-function createRequestedPause({ node }: DrainStep, situation: Situation): PauseError {
+function createRequestedPause({ machine: node }: DrainStep, situation: Situation): PauseError {
   const activity = situation.observed.haActivity(node);
   return createUserRequestedPauseError(
     `paused while evacuating ${node}${activity === undefined ? ', with no migration in progress' : `; ${activity}`}`,

@@ -35,7 +35,7 @@ import { isGuestReadyToEvacuate, omitShutdownsBehindRefusal, sortGuestsByMemoryD
 import { listShareServers } from '../../../../gates/disruption/file-servers.ts';
 
 export function decideEvacuation(step: DrainStep, situation: Situation): GuestDecision {
-  const { node } = step;
+  const { machine: node } = step;
   const { observed } = situation;
   if (!observed.hasNews()) return end({ kind: 'unchanged' });
   const listed = observed.cluster();
@@ -67,7 +67,7 @@ interface Drain {
   readonly down: readonly GuestMidMove[];
 }
 
-function finishIfEmpty({ step: { node }, remaining, down }: Drain, situation: Situation): GuestDecision | undefined {
+function finishIfEmpty({ step: { machine: node }, remaining, down }: Drain, situation: Situation): GuestDecision | undefined {
   const listed = situation.observed.cluster();
   if (remaining.length + down.length + listAwaitedOperations(situation).length > 0) return undefined;
   if (describePendingHaMaintenance(node, situation) !== undefined || listActiveHaMoves(node, listed).length > 0) return undefined;
@@ -83,12 +83,12 @@ function finishIfEmpty({ step: { node }, remaining, down }: Drain, situation: Si
 
 function waitForEnd({ step, remaining }: Drain): GuestDecision {
   const queue = { guests: remaining, hasIdleGuests: false, hasFreeSlot: false };
-  return end({ kind: 'waiting', waitingFor: formatRemainingGuests(step.node, remaining), progress: ['stopping'], queue });
+  return end({ kind: 'waiting', waitingFor: formatRemainingGuests(step.machine, remaining), progress: ['stopping'], queue });
 }
 
 function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const { step, cluster, remaining, down } = drain;
-  const { node } = step;
+  const { machine: node } = step;
   const { config } = situation;
   const haGuests = remaining.filter((guest) => guest.ha !== undefined && isHaInUse(cluster));
   const haError = findHaGuestInErrorState(haGuests, node);
@@ -153,7 +153,7 @@ function describeStartingConsumers(node: string, situation: Situation): string |
 }
 
 function describeDrainWait(
-  { step: { node }, cluster, remaining, down }: Drain,
+  { step: { machine: node }, cluster, remaining, down }: Drain,
   upcoming: readonly GuestFacts[],
   autostart: string | undefined,
   situation: Situation,

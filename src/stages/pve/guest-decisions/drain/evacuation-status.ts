@@ -21,7 +21,7 @@ import { getDrainScope, isGuestInDrainScope } from '../../../../model/plan/drain
 
 /** Lists the running guests that must leave the node, and the guests on other nodes that must stop because this node serves their disks. */
 export function listGuestsBlockingDrain(step: DrainStep, situation: Situation): readonly GuestFacts[] {
-  const { node, sparesStopped } = step;
+  const { machine: node, sparesStopped } = step;
   const { config } = situation;
   const { guests, cluster } = situation.observed.cluster();
   const isSpared = (guest: GuestFacts): boolean =>
@@ -89,7 +89,7 @@ export function describeAutostart(node: string, { observed }: Situation): string
 
 /** Returns whether the node is drained, without changing anything. */
 export function assessEvacuation(step: DrainStep, situation: Situation): StepProbeResult {
-  const { node } = step;
+  const { machine: node } = step;
   const observed = situation.observed.cluster();
   const pendingMaintenance = describePendingHaMaintenance(node, situation);
   const remaining = pendingMaintenance === undefined ? listGuestsBlockingDrain(step, situation) : [];

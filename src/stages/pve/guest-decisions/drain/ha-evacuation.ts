@@ -75,7 +75,7 @@ function reviewMaintenanceRequest(node: string, situation: Situation): readonly 
     return [repeat, { kind: 'remember', update: { maintenanceHold: { atMs: situation.nowMs } } }];
   }
   const withdraw = { kind: 'withdraw-maintenance-request', node } as const;
-  const pause = createUnsafeRebootPause({ node, kind: 'maintenance-on' }, verdict);
+  const pause = createUnsafeRebootPause({ machine: node, kind: 'maintenance-on' }, verdict);
   if (verdict.kind === 'refuse') return [withdraw, requestPause(situation, pause)];
   const why = `${pause.reason.headline}: ${verdict.why}`;
   return [
@@ -86,7 +86,7 @@ function reviewMaintenanceRequest(node: string, situation: Situation): readonly 
 }
 
 /** Repeats or withdraws an unread request for maintenance. Pauses the run after `deadlines.maintenance`, unless the gate is the cause. */
-export function watchHaMaintenance({ node }: DrainStep, situation: Situation): GuestDecision | undefined {
+export function watchHaMaintenance({ machine: node }: DrainStep, situation: Situation): GuestDecision | undefined {
   const { config, memory, nowMs } = situation;
   const evidence = describePendingHaMaintenance(node, situation);
   if (evidence === undefined) return undefined;

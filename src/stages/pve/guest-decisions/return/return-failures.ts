@@ -136,7 +136,7 @@ export function listFailedReturnTasks(
 }
 
 /** The HA manager gives up on a guest that neither starts on its patched node nor can leave it, for example because it has got a uid there. */
-export function findHaStartFailureOnPatchedNode({ id, node }: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
+export function findHaStartFailureOnPatchedNode({ id, machine: node }: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
   if (id !== buildNodeStepId(node, 'return')) return undefined;
   const { guests, cluster } = situation.observed.cluster();
   const abandoned = findFailedHaServices(cluster);
@@ -162,7 +162,7 @@ export function describeBlockingFailures(node: string, failures: readonly Return
  * one does if another node would get the same packages, and the guest did not start or no other guest shows that the node works.
  */
 export function findReturnFailure(step: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
-  const { id, node } = step;
+  const { id, machine: node } = step;
   if (id !== buildNodeStepId(node, 'return') || isFailedReturnAccepted(node, situation.run)) return undefined;
   const isHaInvolved = listHaServicesDueBack(node, situation.run).size > 0;
   if (!isHaInvolved && listOwnFailures(node, situation).length === 0) return undefined;
@@ -225,14 +225,16 @@ function formatTitles(guests: readonly { readonly title: string }[]): string {
   return guests.map(({ title }) => title).join(', ');
 }
 
-export function findNextNode(step: Pick<MoveGuestsBackStep, 'node'>, { plan, nodesDone }: RunState): string | undefined {
-  return plan?.nodePlans.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
+export function findNextNode(step: Pick<MoveGuestsBackStep, 'machine'>, { plan, nodesDone }: RunState): string | undefined {
+  return plan?.nodePlans.find(({ node }) => node !== step.machine && !nodesDone.some((done) => done.machine === node))?.node;
 }
 
 /** The nodes that wait for the lead node are in no plan yet. They would take its kernel in a later run, which knows of no failed start. */
 function describeNextNode(step: MoveGuestsBackStep, { run, config }: Situation): string | undefined {
   const hasBootedAsLead =
-    step.node === config.lead_node && getPurpose(config).kind !== 'node-rollback' && run.steps.has(buildNodeStepId(step.node, 'reboot'));
+    step.machine === config.lead_node &&
+    getPurpose(config).kind !== 'node-rollback' &&
+    run.steps.has(buildNodeStepId(step.machine, 'reboot'));
   return findNextNode(step, run) ?? (hasBootedAsLead ? 'the next node' : undefined);
 }
 
@@ -250,7 +252,7 @@ function listFailedGuestStarts(node: string, situation: Situation): readonly Pic
 
 /** The run pauses if guests do not start on a patched node, because the same packages could break the next node too. */
 export function findStartFailureOnPatchedNode(step: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
-  const { id, node } = step;
+  const { id, machine: node } = step;
   const nextNode = describeNextNode(step, situation);
   const failed = isFailedReturnAccepted(node, situation.run) ? [] : listFailedGuestStarts(node, situation);
   const [first] = failed;

@@ -57,7 +57,7 @@ const storageTimeoutMs = 5 * 60_000;
 const clusterRefreshIntervalMs = 30_000;
 
 export function decideReturn(step: MoveGuestsBackStep, situation: Situation): GuestDecision {
-  const { node } = step;
+  const { machine: node } = step;
   const { run, memory, observed } = situation;
   if (isNothingToReturn(step, situation))
     return end(memory.pause === undefined ? { kind: 'reached', result: { yes: true } } : { kind: 'error', error: memory.pause });
@@ -94,12 +94,12 @@ interface ReturnProgress {
 function isNothingToReturn(step: MoveGuestsBackStep, situation: Situation): boolean {
   const { run, cachedCluster } = situation;
   const isHaUnused =
-    cachedCluster.ha.known && cachedCluster.ha.value.kind === 'unused' && getHaServicesBeforeMaintenance(step.node, run).size === 0;
+    cachedCluster.ha.known && cachedCluster.ha.value.kind === 'unused' && getHaServicesBeforeMaintenance(step.machine, run).size === 0;
   return isHaUnused && listAwaitedOperations(situation).length === 0 && listChangesToRevert(step, situation).length === 0;
 }
 
 function finishIfHome({ step, cluster, away, unsettled }: ReturnProgress, situation: Situation): GuestDecision | undefined {
-  const { node } = step;
+  const { machine: node } = step;
   if (away.length > 0 || listActiveGuestMoves(situation.run).length > 0 || unsettled !== undefined) return undefined;
   const result = buildStepResult(node, situation);
   const waitingFor = getNodeOrThrow(cluster, node).online ? describePendingHaContainerStart(node, situation, 'back') : undefined;
@@ -128,7 +128,7 @@ function watchHaSettling({ step, unsettled }: ReturnProgress, situation: Situati
   const startFailure = unsettled.isPermanent ? findHaStartFailureOnPatchedNode(step, situation) : undefined;
   if (startFailure !== undefined) return { actions: [requestPause(situation, startFailure)] };
   const hasNodeTurns = situation.run.plan?.nodePlans.length !== 0;
-  const headline = `HA services have not reached a stable state${hasNodeTurns ? ` since ${step.node} left maintenance` : ''}`;
+  const headline = `HA services have not reached a stable state${hasNodeTurns ? ` since ${step.machine} left maintenance` : ''}`;
   return {
     actions: [
       requestPause(situation, new PauseError('maintenance.deadline', { headline, evidence: unsettled.evidence, advice: unsettled.advice })),
@@ -165,7 +165,7 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
   const shareServers = listShareServers(situation.run);
   // The node's own guests return first. Guests that were moved to make room for them only fit on their own nodes again after that.
   const ordered = [...sortStartsByVmid(ready)]
-    .sort((a, b) => Number(a.change.home !== step.node) - Number(b.change.home !== step.node))
+    .sort((a, b) => Number(a.change.home !== step.machine) - Number(b.change.home !== step.machine))
     .filter(
       ({ guest, need }) =>
         need !== 'start' ||
@@ -174,13 +174,13 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
     .filter(({ guest, change }) => !isHeldByShareServer(guest, change.home, starting, situation));
   const slots = [...operations, ...listHeldSlots(ordered, situation)];
   const limits = getReturnLimits(step, situation);
-  const isFree = (kind: SlotKind): boolean => countFreeMigrationSlots(step.node, slots, cluster, limits, kind) > 0;
+  const isFree = (kind: SlotKind): boolean => countFreeMigrationSlots(step.machine, slots, cluster, limits, kind) > 0;
   const free = { regular: isFree('regular'), extra: isFree('extra') };
   const getKind = (one: AwayGuest): SlotKind => getReturnSlotKind(one, progress, situation);
   const hasFreeSlot = free.regular || (free.extra && ordered.some((one) => getKind(one) === 'extra'));
   const circumstances: InterruptionCircumstances = {
     starting: listVmidsAwaitingStart([...away.map(({ change }) => change), ...listChangesBeingStarted(step, situation)]),
-    leavingMaintenance: isHeld ? undefined : step.node,
+    leavingMaintenance: isHeld ? undefined : step.machine,
     isOptional: true,
   };
   const sent = decideFirst(ordered, (one) => {
@@ -198,7 +198,7 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
 }
 
 /** A container that cannot start on the patched node stays down for a while. So no extra move is used until one has started there. */
-function getReturnLimits({ node }: MoveGuestsBackStep, situation: Situation): MigrationConcurrencyLimits {
+function getReturnLimits({ machine: node }: MoveGuestsBackStep, situation: Situation): MigrationConcurrencyLimits {
   const { limits } = situation.config;
   const hasContainerReturned = situation.run.guests.some(
     (move) => move.how === 'restart-migration' && move.to === node && move.end === 'arrived' && !isInherited(move, situation),
@@ -208,7 +208,7 @@ function getReturnLimits({ node }: MoveGuestsBackStep, situation: Situation): Mi
 
 /** A guest that was moved to make room does not overtake the node's own guests, because it may only fit once they have left. */
 function getReturnSlotKind({ guest, change }: AwayGuest, { step, cluster }: ReturnProgress, { config }: Situation): SlotKind {
-  if (change.kind !== 'guest-moved' || change.home !== step.node || guest.kind !== 'lxc') return 'regular';
+  if (change.kind !== 'guest-moved' || change.home !== step.machine || guest.kind !== 'lxc') return 'regular';
   return getSlotKind(guest, chooseEvacuationMethod(guest, cluster, config), cluster);
 }
 
@@ -217,7 +217,7 @@ function findRequestedPause({ step, away, unsettled }: ReturnProgress, { observe
   if (observed.request() !== 'pause') return undefined;
   const titles = away.map(({ guest }) => formatGuestTitle(guest)).join(', ');
   const details = [...(titles === '' ? [] : [`not back yet: ${titles}`]), ...(unsettled === undefined ? [] : [unsettled.evidence])];
-  return createUserRequestedPauseError([`paused while returning guests to ${step.node}`, ...details].join('; '));
+  return createUserRequestedPauseError([`paused while returning guests to ${step.machine}`, ...details].join('; '));
 }
 
 function getReturnKey({ guest }: AwayGuest): string {
@@ -315,7 +315,7 @@ function waitForGuests({ step, cluster, away, unsettled }: ReturnProgress, hasFr
       ].join('; '),
       progress: [titles, unsettled?.progress],
       queue: { guests, hasIdleGuests: guests.some((guest) => !operations.some(({ vmid }) => vmid === guest.vmid)), hasFreeSlot },
-      ...(unsettled === undefined ? { result: buildStepResult(step.node, situation) } : {}),
+      ...(unsettled === undefined ? { result: buildStepResult(step.machine, situation) } : {}),
     },
   };
 }

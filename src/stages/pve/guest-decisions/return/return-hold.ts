@@ -18,7 +18,7 @@ export interface NodeHold {
   readonly why: string;
 }
 
-export function findNodeHold({ node }: MoveGuestsBackStep, situation: Situation): NodeHold | undefined {
+export function findNodeHold({ machine: node }: MoveGuestsBackStep, situation: Situation): NodeHold | undefined {
   const unfit = describeUnfitNode(node, situation);
   if (unfit !== undefined) return { node, why: unfit };
   const failures = listBlockingFailures(node, situation);
@@ -89,7 +89,7 @@ const recoveryTimeoutMs = 60_000;
 
 /** The last check before a running guest is sent home. Returns `undefined` if it may go. */
 export function deferMove(step: MoveGuestsBackStep, one: AwayGuest, situation: Situation): readonly GuestAction[] | undefined {
-  const { id, node, onlyStarts } = step;
+  const { id, machine: node, onlyStarts } = step;
   const { vmid } = one.guest;
   if (onlyStarts === true)
     return needsMoveWhileRunning(one, situation) ? [skipGuest(vmid, 'it is running there, and the run is paused')] : undefined;
@@ -107,7 +107,11 @@ export interface WindowHold {
 }
 
 /** A closed window holds back the moves that restart a guest. A cancellation has no next window, so it moves them at any time. */
-export function findWindowHold({ node }: MoveGuestsBackStep, away: readonly AwayGuest[], situation: Situation): WindowHold | undefined {
+export function findWindowHold(
+  { machine: node }: MoveGuestsBackStep,
+  away: readonly AwayGuest[],
+  situation: Situation,
+): WindowHold | undefined {
   const { config, timeline, observed, run } = situation;
   if (getConfiguredWindowStatus(config, timeline.nowMs).kind !== 'closed') return undefined;
   if (run.phase === 'paused' || observed.request() === 'stop') return undefined;

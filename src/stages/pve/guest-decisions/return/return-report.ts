@@ -77,9 +77,9 @@ export function assessReturn(step: MoveGuestsBackStep, settled: StepProbeResult 
   );
   if (titles.length > 0) return { yes: false, evidence: `not back yet: ${titles.join(', ')}`, again: true };
   if (settled !== undefined) return settled;
-  const unsettled = findUnsettledHaState(step.node, situation.observed.cluster().cluster);
+  const unsettled = findUnsettledHaState(step.machine, situation.observed.cluster().cluster);
   if (unsettled !== undefined) return { yes: false, evidence: unsettled.evidence, again: true };
   // The HA manager may have given up on its guests while the run was paused or killed. The step must then run again, and pause.
   const failure = findReturnFailure(step, situation);
-  return failure === undefined ? buildStepResult(step.node, situation) : { yes: false, evidence: failure.reason.headline, again: true };
+  return failure === undefined ? buildStepResult(step.machine, situation) : { yes: false, evidence: failure.reason.headline, again: true };
 }

@@ -31,7 +31,7 @@ export interface AwayGuest {
 
 /** Lists the changes that the step reverts. A server that is stopping or starting is included, because its consumers cannot start without it. */
 export function listChangesToRevert(
-  { node, vmids }: MoveGuestsBackStep,
+  { machine: node, vmids }: MoveGuestsBackStep,
   situation: Pick<Situation, 'run' | 'timeline' | 'cachedCluster'>,
 ): readonly TemporaryGuestChange[] {
   const { run, cachedCluster } = situation;

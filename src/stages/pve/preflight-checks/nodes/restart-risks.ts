@@ -50,7 +50,7 @@ function assessGuest(guest: GuestFacts, context: PreflightContext): readonly Fin
     role: 'machine',
     facts: facts ?? {},
     pendingPackages: [],
-    unlock: getMachineUnlockSetting(config, { kind: 'guest', node: machine, guest }),
+    unlock: getMachineUnlockSetting(config, { kind: 'guest', machine, guest }),
     guest,
     storages: !hasStoppedGuests && isShutdownMethod(method) ? valueOrDefault(cluster.storages, []) : [],
     suspects: evacuationRestartsGuest(method, guest.kind) ? suspects : undefined,

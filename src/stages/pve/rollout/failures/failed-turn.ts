@@ -70,7 +70,7 @@ async function abandonNode(error: PauseError, node: string, context: RunContext)
   const damage = unrecoveredGuests.length === 0 ? {} : { unrecoveredGuests };
   await context.record({
     type: 'node.done',
-    node,
+    machine: node,
     packages: 0,
     rebooted: false,
     left: [`given up: ${headline}`],

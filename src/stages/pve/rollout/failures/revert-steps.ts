@@ -5,6 +5,7 @@ import {
   isStoppedForOfflineServer,
   type TemporaryGuestChange,
   type TemporaryChange,
+  getChangedMachine,
 } from '../../../../model/run/temporary-change.ts';
 import { getPauseCodeProperties, type PauseCode } from '../../../../model/run/pause.ts';
 import { buildNodeStepId, isMachineStep, hasStepRole, type Step, type StepKind } from '../../../../model/plan/step.ts';
@@ -60,7 +61,7 @@ function listVmids(changes: readonly TemporaryChange[]): readonly number[] {
 }
 
 function isTurnInProgress({ waves, nodesDone }: RunState): boolean {
-  const over = new Set(nodesDone.map(({ node }) => node));
+  const over = new Set(nodesDone.map(({ machine }) => machine));
   return waves
     .flatMap(({ wave }) => parseWaveName(wave) ?? [])
     .some(({ kind, machine }) => kind !== 'again' && kind !== 'undo' && !over.has(machine));
@@ -68,9 +69,7 @@ function isTurnInProgress({ waves, nodesDone }: RunState): boolean {
 
 export function planRevertStepsForNode(node: string, temporaryChanges: readonly TemporaryChange[]): readonly Step[] {
   return planRevertSteps(
-    temporaryChanges.filter(
-      (change) => (('node' in change ? change.node : change.home) === node || isStoppedFor(change, node)) && !isBalancer(change),
-    ),
+    temporaryChanges.filter((change) => (getChangedMachine(change) === node || isStoppedFor(change, node)) && !isBalancer(change)),
   );
 }
 
@@ -90,11 +89,11 @@ export function planRemainingRevertSteps(state: RunState): readonly Step[] {
   const returns = planRevertSteps(remaining).map((step) => (step.kind === 'return' && !isAll ? { ...step, vmids } : step));
   const sourceNodes = new Set(guests.flatMap(({ end, from }) => (end === 'under-way' ? [from] : [])));
   const followed = [...sourceNodes]
-    .filter((node) => !returns.some((step) => step.kind === 'return' && step.node === node))
+    .filter((node) => !returns.some((step) => step.kind === 'return' && step.machine === node))
     .map((node): Step => ({
       id: buildRevertStepId(node, 'return'),
       kind: 'return',
-      node,
+      machine: node,
       why: 'a guest is still being moved off the node',
     }));
   return [...returns, ...followed];
@@ -108,7 +107,7 @@ function belongsToOngoingTurn(change: TemporaryChange, state: RunState): boolean
 
 /** A resumed run must not move such a guest: that would restart a container during its upgrade, or wait for the run's own lock. */
 function isGuestBeingPatched({ title, vmid }: TemporaryGuestChange, { steps, waves, nodesDone }: RunState): boolean {
-  const isBeingUndone = hasWave({ waves }, 'undo', title) && !nodesDone.some(({ node }) => node === title);
+  const isBeingUndone = hasWave({ waves }, 'undo', title) && !nodesDone.some(({ machine }) => machine === title);
   return (
     isBeingUndone || [...steps.values()].some(({ status, step }) => status === 'in-flight' && 'guest' in step && step.guest?.vmid === vmid)
   );
@@ -119,7 +118,7 @@ function protectsRestartingOsds(change: TemporaryChange, steps: RunState['steps'
   if (change.kind !== 'noout') return false;
   return [...steps.values()].some(
     ({ status, step }) =>
-      status === 'in-flight' && step.kind === 'restart-ceph' && step.node === change.node && step.daemons[0].type === 'osd',
+      status === 'in-flight' && step.kind === 'restart-ceph' && step.machine === change.node && step.daemons[0].type === 'osd',
   );
 }
 
@@ -133,8 +132,10 @@ function protectsRestartingOsds(change: TemporaryChange, steps: RunState['steps'
  */
 function listChangesToRevertAtPause(state: RunState, code: PauseCode, timeline: Timeline): readonly TemporaryChange[] {
   const { temporaryChanges, steps, nodesDone } = state;
-  const changing = new Set([...steps.values()].flatMap((stepState) => (keepsMachineOutOfService(stepState) ? [stepState.step.node] : [])));
-  for (const { node } of nodesDone) changing.delete(node);
+  const changing = new Set(
+    [...steps.values()].flatMap((stepState) => (keepsMachineOutOfService(stepState) ? [stepState.step.machine] : [])),
+  );
+  for (const { machine } of nodesDone) changing.delete(machine);
   // A rollback may have inherited the HA maintenance of its node, whose end would bring guests back to the bad version.
   const awaitingRollback = nodesDone.length === 0 ? state.rollback?.node : undefined;
   const stableNodes = listStableNodes(state);
@@ -147,7 +148,8 @@ function listChangesToRevertAtPause(state: RunState, code: PauseCode, timeline: 
   const mayBeDown = (change: TemporaryGuestChange): boolean =>
     isTakenDownByRun(change, { run: state, timeline }) ||
     // After its node's turn, no step would start a guest that stops late until the run ends.
-    (isReportedAsStopping(change) && nodesDone.some(({ node, stage }) => stage === undefined && node === getAwaitedMachine(change))) ||
+    (isReportedAsStopping(change) &&
+      nodesDone.some(({ machine, stage }) => stage === undefined && machine === getAwaitedMachine(change))) ||
     (code === 'window.closed' && (change.kind === 'guest-stopped' || listMovesOfGuest(state, change.vmid).at(-1)?.how === 'halt'));
   return temporaryChanges.filter(
     (change) =>
@@ -157,10 +159,10 @@ function listChangesToRevertAtPause(state: RunState, code: PauseCode, timeline: 
       (change.kind === 'autostart-off' && code !== 'host.silent' && (stableNodes.has(change.node) || code === 'reboot.old-kernel')) ||
       change.kind === 'guard' ||
       // A container that was to restart gets its failover back. HA would disturb a rollback.
-      (change.kind === 'ha-ignored' && !hasWave(state, 'undo', change.node)) ||
+      (change.kind === 'ha-ignored' && !hasWave(state, 'undo', change.machine)) ||
       ((change.kind === 'ha-maintenance' || change.kind === 'noout' || change.kind === 'closed') &&
-        !changing.has(change.node) &&
-        change.node !== awaitingRollback &&
+        !changing.has(getChangedMachine(change)) &&
+        getChangedMachine(change) !== awaitingRollback &&
         !protectsRestartingOsds(change, steps)) ||
       ('vmid' in change && mayBeDown(change) && !changing.has(getAwaitedMachine(change))),
   );
@@ -179,7 +181,7 @@ function listStableNodes(state: RunState): ReadonlySet<string> {
   const busy = steps.filter(
     ({ step, status }) => /^(upgrade|reboot)$/.test(step.kind) && status === 'in-flight' && !wasRebootRefused(step, state),
   );
-  return new Set(steps.map(({ step }) => step.node).filter((node) => busy.every(({ step }) => step.node !== node)));
+  return new Set(steps.map(({ step }) => step.machine).filter((node) => busy.every(({ step }) => step.machine !== node)));
 }
 
 /** Returns whether the reboot was held back before it was requested, or refused by the node. */
@@ -224,12 +226,12 @@ export function planRevertSteps(temporaryChanges: readonly TemporaryChange[]): r
   const why = 'undoing a temporary change';
   const awaitingServer = temporaryChanges.filter((change) => isStoppedForOfflineServer(change, temporaryChanges));
   // A server that may still shut down can do so during the minutes in which the run tries to bring it back online.
-  const offline = temporaryChanges.flatMap((change) => (change.kind === 'closed' ? [change.node] : []));
+  const offline = temporaryChanges.flatMap((change) => (change.kind === 'closed' ? [change.machine] : []));
   const stoppingServers = temporaryChanges.filter(
     (change) => 'vmid' in change && isReportedAsStopping(change) && offline.includes(change.title),
   );
   const nodes = (kind: TemporaryChange['kind'], among = temporaryChanges.filter((change) => !awaitingServer.includes(change))) => [
-    ...new Set(among.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
+    ...new Set(among.filter((change) => change.kind === kind).map(getChangedMachine)),
   ];
   const guests = ['guest-moved', 'guest-stopped', 'guest-left', 'ha-stopped', 'ha-moved'] as const;
   // Nodes that serve storage to stopped guests, or host a guest that does, are handled first, because nothing starts without its storage.
@@ -245,30 +247,35 @@ export function planRevertSteps(temporaryChanges: readonly TemporaryChange[]): r
     ...awaited.map((node): Step => ({
       id: buildRevertStepId(node, 'guard-off'),
       kind: 'guard-off',
-      node,
+      machine: node,
       why: 'the other nodes no longer need to watch for this node to come back from a reboot',
     })),
-    ...nodes('osds-stopped').map((node): Step => ({ id: buildRevertStepId(node, 'start-osds'), kind: 'start-osds', node, why })),
-    ...nodes('kernel-trial').map((node): Step => ({ id: buildRevertStepId(node, 'keep-kernel'), kind: 'keep-kernel', node, why })),
-    ...nodes('noout').map((node): Step => ({ id: buildRevertStepId(node, 'protect-off'), kind: 'protect-off', node, why })),
+    ...nodes('osds-stopped').map((node): Step => ({ id: buildRevertStepId(node, 'start-osds'), kind: 'start-osds', machine: node, why })),
+    ...nodes('kernel-trial').map((node): Step => ({ id: buildRevertStepId(node, 'keep-kernel'), kind: 'keep-kernel', machine: node, why })),
+    ...nodes('noout').map((node): Step => ({ id: buildRevertStepId(node, 'protect-off'), kind: 'protect-off', machine: node, why })),
     ...[...new Set([...nodes('ha-maintenance'), ...nodes('lrm-blocked')])].map((node): Step => ({
       id: buildRevertStepId(node, 'maintenance-off'),
       kind: 'maintenance-off',
-      node,
+      machine: node,
       why,
     })),
-    ...homes.map((node): Step => ({ id: buildRevertStepId(node, 'return'), kind: 'return', node, why })),
+    ...homes.map((node): Step => ({ id: buildRevertStepId(node, 'return'), kind: 'return', machine: node, why })),
     ...temporaryChanges.flatMap((change) => (change.kind === 'closed' ? [change.back] : [])),
     // A node may have a return step already, for example to start the server itself.
     ...nodes('guest-stopped', [...stoppingServers, ...awaitingServer]).map((node): Step => {
-      return { id: buildRevertStepId(node, homes.includes(node) ? 'start-guests' : 'return'), kind: 'return', node, why };
+      return { id: buildRevertStepId(node, homes.includes(node) ? 'start-guests' : 'return'), kind: 'return', machine: node, why };
     }),
     // HA adopts a running guest where it is, but might move a stopped one.
     ...temporaryChanges.flatMap((change) => (change.kind === 'ha-ignored' ? [change.back] : [])),
-    ...nodes('autostart-off').map((node): Step => ({ id: buildRevertStepId(node, 'autostart-on'), kind: 'autostart-on', node, why })),
-    ...nodes('proxlb').map((node): Step => ({ id: buildRevertStepId(node, 'balancer-on'), kind: 'balancer-on', node, why })),
+    ...nodes('autostart-off').map((node): Step => ({
+      id: buildRevertStepId(node, 'autostart-on'),
+      kind: 'autostart-on',
+      machine: node,
+      why,
+    })),
+    ...nodes('proxlb').map((node): Step => ({ id: buildRevertStepId(node, 'balancer-on'), kind: 'balancer-on', machine: node, why })),
     ...nodes('rebalance').map((node): Step => {
-      return { id: buildRevertStepId('cluster', 'balancer-on'), kind: 'balancer-on', balancer: 'ha-manager', node, why };
+      return { id: buildRevertStepId('cluster', 'balancer-on'), kind: 'balancer-on', balancer: 'ha-manager', machine: node, why };
     }),
   ];
 }

@@ -24,13 +24,13 @@ export function findClusterLimit(error: PauseError, context: RunContext): NodeLi
   const limit: NodeLimit = { nodes, skips: 'all', ...summarizeBlockers(error.blockers) };
   const scope = { when: 'start', run, only, targets, temporaryChanges, refreshed: true } as const;
   if (runPreflightChecks(cluster, withNodeLimits(config, [limit]), scope).some(isBlockingFinding)) return undefined;
-  return { ...limit, nodes: nodes.filter((name) => nodesDone.every((turn) => turn.node !== name)) };
+  return { ...limit, nodes: nodes.filter((name) => nodesDone.every((turn) => turn.machine !== name)) };
 }
 
 /** Ceph's restarts, and machines such as the nodes' switches, must wait together with the nodes. */
 function hasOnlyIndependentWork(context: RunContext): boolean {
   const { plan, nodesDone } = context.state();
-  const remaining = plan?.machines?.filter(({ node }) => nodesDone.every((turn) => turn.node !== node)) ?? [];
+  const remaining = plan?.machines?.filter(({ machine }) => nodesDone.every((turn) => turn.machine !== machine)) ?? [];
   const dependentStages = context.runtime.stages.later.flatMap(({ name, affectsNodes }) => (affectsNodes === true ? name : []));
   return (
     remaining.length > 0 &&
@@ -41,7 +41,7 @@ function hasOnlyIndependentWork(context: RunContext): boolean {
 
 /** As in a postponed run, an upgraded node is not verified, because the obstacle would count against it. */
 export async function endStoppedTurn(node: string, limit: NodeLimit, context: RunContext): Promise<void> {
-  if (context.state().nodesDone.some((turn) => turn.node === node)) return;
+  if (context.state().nodesDone.some((turn) => turn.machine === node)) return;
   await undoDrain(node, context);
   const packages = getInstalledPackages(node, context.state()).set.changes.length;
   const cause: Cause = {
@@ -49,5 +49,5 @@ export async function endStoppedTurn(node: string, limit: NodeLimit, context: Ru
     headline: `${packages === 0 ? '' : 'upgraded, but not rebooted, because '}${describeObstacle(limit)}`,
     advice: limit.advice,
   };
-  await context.record({ type: 'node.done', node, packages, rebooted: false, ...describeTurnEnd(node, [cause], context.state()) });
+  await context.record({ type: 'node.done', machine: node, packages, rebooted: false, ...describeTurnEnd(node, [cause], context.state()) });
 }

@@ -24,7 +24,8 @@ export function isUpdateInDoubt(
 export function listMovesRefusedByPatchedNodes(run: Run): readonly GuestMove[] {
   const patched = listPatchedTurns(run);
   return run.guests.filter(
-    ({ to, targetError, startedAtMs }) => targetError !== undefined && patched.some(({ node, atMs }) => node === to && atMs <= startedAtMs),
+    ({ to, targetError, startedAtMs }) =>
+      targetError !== undefined && patched.some(({ machine, atMs }) => machine === to && atMs <= startedAtMs),
   );
 }
 

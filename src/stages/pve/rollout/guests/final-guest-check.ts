@@ -125,7 +125,7 @@ async function readOutdatedQemuVms(node: string, context: RunContext): Promise<O
       vmProcessesQuery,
       nodeUptimeQuery,
     ]);
-    const doneAtMs = nodesDone.find((done) => done.node === node)?.atMs ?? beganAtMs;
+    const doneAtMs = nodesDone.find((done) => done.machine === node)?.atMs ?? beganAtMs;
     const hasBooted = upFor.known && isUptimeWithin(readTimeline(context), upFor.value.programsS, doneAtMs);
     if (!stale.known) return { ...stale, hasBooted };
     if (!vms.known) return { ...vms, hasBooted };

@@ -20,7 +20,7 @@ export async function remindToUnlockGuests(guests: readonly GuestFacts[], cluste
     const guest = guests.find((other) => other.vmid === vmid);
     if (guest === undefined) continue;
     const machine = formatGuestTitle(guest);
-    const unlock = getMachineUnlockSetting(context.runtime.config, { kind: 'guest', node: machine, guest });
+    const unlock = getMachineUnlockSetting(context.runtime.config, { kind: 'guest', machine, guest });
     await remindToUnlock({ machine, role: 'machine', facts, unlock }, context);
   }
 }

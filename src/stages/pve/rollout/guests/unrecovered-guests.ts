@@ -25,7 +25,7 @@ import { hasKernelOrLater } from '../../../../gates/kernels/lead-node.ts';
  * @throws PauseError if they do not, and another node's turn remains.
  */
 export async function waitForGuestsOfNode(node: string, context: RunContext): Promise<readonly UnrecoveredGuest[]> {
-  if (findNextNode({ node }, context.state()) !== undefined) {
+  if (findNextNode({ machine: node }, context.state()) !== undefined) {
     await waitForRestartedGuestsOrPause(node, context);
     return [];
   }

@@ -45,12 +45,12 @@ export async function handOverCephDaemons(step: RebootStep, cluster: ClusterStat
   const ceph = findPresentCeph(cluster);
   const running = ceph === undefined ? [] : listRunningCephDaemons(ceph);
   const select = (type: CephDaemon['type'], isHere: boolean) =>
-    running.filter((daemon) => daemon.type === type && (daemon.host === step.node) === isHere);
+    running.filter((daemon) => daemon.type === type && (daemon.host === step.machine) === isHere);
   if (select('mds', false).length > 0) for (const mds of select('mds', true)) await handOverMetadataServer(step, mds, context);
   if (select('osd', true).length > 0) await stopOsds(step, select('osd', true), select('osd', false), bootId, context);
   if (select('mgr', false).length > 0) for (const manager of select('mgr', true)) await handOverManager(manager, context);
   if (select('mon', true).length > 0) await assertMonitorsSafeToStop(step, select('mon', true), context);
-  return running.some(({ host }) => host === step.node);
+  return running.some(({ host }) => host === step.machine);
 }
 
 /**
@@ -60,10 +60,10 @@ export async function handOverCephDaemons(step: RebootStep, cluster: ClusterStat
  */
 export async function assertCephCanSpareNode(step: Step, cluster: ClusterState, context: RunContext): Promise<void> {
   const ceph = findPresentCeph(cluster);
-  const running = ceph === undefined ? [] : listRunningCephDaemons(ceph).filter(({ host }) => host === step.node);
+  const running = ceph === undefined ? [] : listRunningCephDaemons(ceph).filter(({ host }) => host === step.machine);
   const osds = running.flatMap(({ type, id }) => (type === 'osd' ? [Number(id)] : []));
   const monitors = running.filter(({ type }) => type === 'mon');
-  if (osds.length > 0) await assertOsdsSafeToStop(step.node, osds, context, 'reboot.unsafe');
+  if (osds.length > 0) await assertOsdsSafeToStop(step.machine, osds, context, 'reboot.unsafe');
   if (monitors.length > 0) await assertMonitorsSafeToStop(step, monitors, context);
 }
 
@@ -90,7 +90,7 @@ async function handOverMetadataServer(step: RebootStep, mds: CephDaemon, context
   const served = before.fileSystems.find(({ servers }) => servers.some(({ name }) => name === mds.id));
   const hasSuccessor = before.standbys.length > 0 || served?.servers.some(({ state }) => state === 'standby-replay') === true;
   if (isServingCephFs(before, mds.id) && hasSuccessor)
-    await warnIfItFails(step.node, `fail over ${formatCephDaemon(mds)}`, () => failOverCephDaemon(shell, 'mds', mds.id), context);
+    await warnIfItFails(step.machine, `fail over ${formatCephDaemon(mds)}`, () => failOverCephDaemon(shell, 'mds', mds.id), context);
   // An earlier attempt may have begun a failover, so the CephFS file systems are checked even if this metadata server is no longer active.
   const problem = await waitUntilNoProblem(step, mdsTakeoverTimeoutMs, context, async () => {
     const cephFs = await tryQuery(shell, cephFsQuery);
@@ -108,7 +108,7 @@ async function stopOsds(
   bootId: string,
   context: RunContext,
 ): Promise<void> {
-  const { node } = step;
+  const { machine: node } = step;
   const ids = osds.map(({ id }) => Number(id));
   await wrapQueryErrorAsStepNotStarted(assertOsdsSafeToStop(node, ids, context, 'reboot.unsafe'));
   await context.record({ type: 'change.made', change: { kind: 'osds-stopped', node, osds: ids, bootId } });
@@ -179,7 +179,7 @@ function waitUntilNoProblem(
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: pollIntervalMs, poll }, context);
 }
 
-function buildUnsafeRebootPause({ node, kind }: Step, cause: string, evidence: string): PauseError {
+function buildUnsafeRebootPause({ machine: node, kind }: Step, cause: string, evidence: string): PauseError {
   return new PauseError('reboot.unsafe', {
     headline: kind === 'manual' ? `it is not safe to work on ${node}: ${cause}` : `cannot reboot ${node}: ${cause}`,
     evidence,

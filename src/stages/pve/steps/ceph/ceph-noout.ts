@@ -27,7 +27,7 @@ type BeforeNoout = { osds: readonly string[]; wasSet: boolean; unflaggedOsds?: r
 
 export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
   // We remember whether the flag was already set, because someone else's flag must not be removed afterwards.
-  remember: async ({ node }, context) => {
+  remember: async ({ machine: node }, context) => {
     const shell = getLocalShell(context);
     const [daemons, buckets, osdMap] = await Promise.all([
       runQuery(shell, cephDaemonsQuery),
@@ -41,18 +41,18 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
     const unflaggedOsds = osds.filter((id) => ownOsds.includes(Number(id)) || !hasNoout(osdMap, `osd.${id}`));
     return { osds, wasSet: unflaggedOsds.length === 0, unflaggedOsds };
   },
-  run: async ({ node, kind }, before, context) => {
+  run: async ({ machine: node, kind }, before, context) => {
     await assertOsdsSafeToStop(node, before.osds.map(Number), context).catch(async (error: unknown) => {
       if (!(error instanceof PauseError) || error.code !== 'protect.failed') throw error;
       // Waiting for Ceph does not help if an update has taken down the OSDs of an earlier node. That pause names the node and its rollback.
-      throw (await findUnhealthyNode({ node, kind }, context))?.pause ?? error;
+      throw (await findUnhealthyNode({ machine: node, kind }, context))?.pause ?? error;
     });
     if (before.wasSet) return;
     const change = buildNooutChange(node, before);
     await context.record({ type: 'change.made', change });
     await setCephNoout(getLocalShell(context), listNooutTargets(change), 'set');
   },
-  probe: async ({ node }, before, context) => {
+  probe: async ({ machine: node }, before, context) => {
     const osdMap = await runQuery(getLocalShell(context), osdMapQuery);
     const isSet = listNooutTargets(buildNooutChange(node, before)).every((target) => hasNoout(osdMap, target));
     return isSet ? { yes: true } : { yes: false, evidence: `noout is not set for ${node}` };
@@ -66,7 +66,7 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
 };
 
 export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
-  run: async ({ node }, _remembered, context) => {
+  run: async ({ machine: node }, _remembered, context) => {
     const change = findNooutChange(node, context);
     if (change === undefined) return;
     await setCephNoout(getLocalShell(context), listNooutTargets(change), 'unset').catch(async (error: unknown) => {
@@ -76,7 +76,7 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
       await context.record({ type: 'change.reverted', change, detail: 'its node has left the cluster' });
     });
   },
-  probe: async ({ node }, _remembered, context) => {
+  probe: async ({ machine: node }, _remembered, context) => {
     const change = findNooutChange(node, context);
     if (change === undefined && hasLeftCluster(context.getClusterState(), node)) return { yes: true };
     if (change === undefined) return { yes: true, detail: 'noout was already set before the run, so it is kept' };
@@ -85,7 +85,7 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
     return { yes: false, evidence: `noout is still set for ${node}`, advice };
   },
   pollMs: 2000,
-  onTimeout: ({ node }, evidence, advice = rich`check ${cmd`ceph -s`}`) => ({
+  onTimeout: ({ machine: node }, evidence, advice = rich`check ${cmd`ceph -s`}`) => ({
     code: 'protect.failed',
     reason: {
       headline: `could not remove Ceph's noout flag for ${node}`,

@@ -38,7 +38,7 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
   remember: async (step, context) => ({
     outdated: (await readUnits(step, context)).flatMap(({ daemon, isOutdated }) => (isOutdated ? [daemon.id] : [])),
   }),
-  recheck: ({ node }, context) => waitForHealthyCeph(node, context),
+  recheck: ({ machine: node }, context) => waitForHealthyCeph(node, context),
   dependencies: async (step, _remembered, context) => {
     const [{ type }] = step.daemons;
     const stopping = listDaemonsToRestart(await readUnits(step, context));
@@ -52,15 +52,15 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
     return [mapQueryResult(answer, (safety) => ({ kind: 'ceph', daemons: formatCephDaemons(stopping), safety }))];
   },
   run: async (step, { outdated }, context) => {
-    const shell = getHostShell(context, step.node);
+    const shell = getHostShell(context, step.machine);
     const units = await wrapQueryErrorAsStepNotStarted(readUnits(step, context));
     const stopped = units.flatMap((unit) => (outdated.includes(unit.daemon.id) && isStopped(unit) ? [unit.daemon] : []));
     if (stopped.length > 0) await controlCephUnits(shell, 'start', stopped);
     const restarting = listDaemonsToRestart(units);
     if (restarting.length === 0) return;
-    assertMachineNotOnHold(step.node, await tryQuery(shell, holdFilesQuery(context.runtime.config.hold_paths)), context);
+    assertMachineNotOnHold(step.machine, await tryQuery(shell, holdFilesQuery(context.runtime.config.hold_paths)), context);
     const [{ type, id }] = step.daemons;
-    if (type === 'osd') await wrapQueryErrorAsStepNotStarted(setNooutForRestart(step.node, outdated.map(Number), context));
+    if (type === 'osd') await wrapQueryErrorAsStepNotStarted(setNooutForRestart(step.machine, outdated.map(Number), context));
     // An active metadata server can take 90 s to stop (measured), during which no standby takes over.
     if (type === 'mds' && isServingCephFs(await runQuery(getLocalShell(context), cephFsQuery), id))
       await failOverCephDaemon(getLocalShell(context), type, id);
@@ -71,7 +71,7 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
     const previous = context.perRun.healthyCephRestart;
     context.perRun.healthyCephRestart = undefined;
     const units = (await readUnits(step, context)).filter(({ daemon }) => outdated.includes(daemon.id));
-    const pending = findPendingUnit(step.node, units);
+    const pending = findPendingUnit(step.machine, units);
     if (pending !== undefined) return pending;
     const daemons = units.map(({ daemon }) => daemon);
     const recovery = await checkCephRecovery(daemons, step.daemons[0].type === 'osd', context);
@@ -80,8 +80,8 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
     const pids = units.map(({ pid }) => pid).join();
     const sinceMs = previous?.step === step.id && previous.pids === pids ? previous.sinceMs : nowMs;
     if (nowMs - sinceMs >= confirmationDelayMs) {
-      const isDone = step.daemons[0].type !== 'osd' || (await unsetNooutAfterRestart(step.node, context));
-      return isDone ? { yes: true } : { yes: false, evidence: `noout is still set for the OSDs of ${step.node}` };
+      const isDone = step.daemons[0].type !== 'osd' || (await unsetNooutAfterRestart(step.machine, context));
+      return isDone ? { yes: true } : { yes: false, evidence: `noout is still set for the OSDs of ${step.machine}` };
     }
     context.perRun.healthyCephRestart = { step: step.id, pids, sinceMs };
     return {
@@ -92,7 +92,7 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
     };
   },
   pollMs: 2000,
-  onTimeout: ({ node, daemons }, evidence, advice = rich`check ${cmd`ceph -s`}`) => ({
+  onTimeout: ({ machine: node, daemons }, evidence, advice = rich`check ${cmd`ceph -s`}`) => ({
     code: 'ceph.restart',
     reason: {
       headline: `the restart of ${formatCephDaemons(daemons)} on ${node} did not complete`,
@@ -127,7 +127,7 @@ interface InspectedUnit extends CephUnitState {
  * Reads the state of the daemons' systemd units, and whether each runs an outdated binary. The process list is read before the units, so
  * that an old process that exits between the two queries is not mistaken for a new process.
  */
-async function readUnits({ node, daemons }: RestartCephStep, context: RunContext): Promise<readonly InspectedUnit[]> {
+async function readUnits({ machine: node, daemons }: RestartCephStep, context: RunContext): Promise<readonly InspectedUnit[]> {
   const { replaced, units } = await runQueries(getHostShell(context, node), {
     replaced: replacedExecutableProcessesQuery,
     units: cephUnitStatesQuery(daemons),

@@ -16,13 +16,13 @@ import { cmd, rich } from '../../../../model/text/rich-text.ts';
 type StoppedOsds = Extract<TemporaryChange, { kind: 'osds-stopped' }>;
 
 export const startOsdsHandler: StepHandler<StartOsdsStep> = {
-  run: async ({ node }, _remembered, context) => {
+  run: async ({ machine: node }, _remembered, context) => {
     const change = findStoppedOsds(node, context);
     if (change !== undefined && (await readBootPhase(change, context)) === 'running')
       await controlCephUnits(getHostShell(context, node), 'start', listOsds(change));
   },
   probe: async (step, _remembered, context) => {
-    const { node, awaitsRecovery = false } = step;
+    const { machine: node, awaitsRecovery = false } = step;
     const change = findStoppedOsds(node, context);
     if (change !== undefined) {
       const phase = await readBootPhase(change, context);
@@ -40,7 +40,7 @@ export const startOsdsHandler: StepHandler<StartOsdsStep> = {
     return recovery.problems.length === 0 ? { yes: true } : buildCephWaitResult(step, recovery, context);
   },
   pollMs: 2000,
-  onTimeout: ({ node }, evidence) => ({
+  onTimeout: ({ machine: node }, evidence) => ({
     code: 'ceph.restart',
     reason: {
       headline: `the OSDs of ${node} have not recovered after its reboot was called off`,
@@ -60,7 +60,7 @@ export function findStoppedOsds(node: string, context: RunContext): StoppedOsds 
  */
 export async function planOsdStartOnResume(node: string, context: RunContext): Promise<readonly StartOsdsStep[]> {
   // The OSDs may already have been started when the run paused. The step is still needed then, because Ceph may not have recovered yet.
-  const wereStarted = [...context.state().steps.values()].some(({ step }) => step.kind === 'start-osds' && step.node === node);
+  const wereStarted = [...context.state().steps.values()].some(({ step }) => step.kind === 'start-osds' && step.machine === node);
   if (findStoppedOsds(node, context) === undefined && !wereStarted) return [];
   try {
     if (await isRebootUnderWay(node, context)) return [];
@@ -70,7 +70,7 @@ export async function planOsdStartOnResume(node: string, context: RunContext): P
     throw error;
   }
   const why = 'Ceph must be healthy before the reboot is tried again';
-  return [{ id: buildNodeStepId(node, 'start-osds'), kind: 'start-osds', node, why, awaitsRecovery: true }];
+  return [{ id: buildNodeStepId(node, 'start-osds'), kind: 'start-osds', machine: node, why, awaitsRecovery: true }];
 }
 
 /**

@@ -10,12 +10,12 @@ import type { StepHandler } from '../../../../engine/context/step-handler.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
-  run: async ({ node, balancer }, _remembered, context) => {
+  run: async ({ machine: node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') return stopRebalancing(node, context);
     await context.record({ type: 'change.made', change: { kind: 'proxlb', node } });
     await stopProxlb(getHostShell(context, node));
   },
-  probe: async ({ node, balancer }, _remembered, context) => {
+  probe: async ({ machine: node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') {
       const crs = await readCrsSetting(context);
       return isHaRebalanceEnabled(crs)
@@ -26,7 +26,7 @@ export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
       ? { yes: false, evidence: `ProxLB is still running on ${node}` }
       : { yes: true };
   },
-  onTimeout: ({ node, balancer }, evidence) => ({
+  onTimeout: ({ machine: node, balancer }, evidence) => ({
     code: 'balancer.failed',
     reason:
       balancer === 'ha-manager'
@@ -44,21 +44,21 @@ export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
 };
 
 export const resumeLoadBalancerHandler: StepHandler<EnableBalancerStep> = {
-  run: async ({ node, balancer }, _remembered, context) => {
+  run: async ({ machine: node, balancer }, _remembered, context) => {
     if (balancer !== 'ha-manager') return startProxlb(getHostShell(context, node));
     const change = findRebalanceChange(context);
     // If someone else has changed the setting in the meantime, their value is kept.
     if (change !== undefined && (await readCrsSetting(context)) === change.during)
       await setHaSchedulerOptions(getLocalShell(context), change.crs);
   },
-  probe: async ({ node, balancer }, _remembered, context) => {
+  probe: async ({ machine: node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') return verifyRebalancingRestored(context);
     if (!(await runQuery(getHostShell(context, node), isProxlbActiveQuery)))
       return { yes: false, evidence: `ProxLB is not running on ${node}` };
     await context.record({ type: 'change.reverted', change: { kind: 'proxlb', node } });
     return { yes: true };
   },
-  onTimeout: ({ node, balancer }, evidence) => ({
+  onTimeout: ({ machine: node, balancer }, evidence) => ({
     code: 'balancer.failed',
     reason:
       balancer === 'ha-manager'

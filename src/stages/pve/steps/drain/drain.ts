@@ -43,15 +43,15 @@ export const drainHandler: StepHandler<DrainStep> = {
     getMigrationResultsByStep(context).delete(step.id);
     // The cached cluster state may be outdated after a resume, or after a query to a node that has just gone down.
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
-    for (const { vmid } of context.state().plan?.nodePlans.find(({ node }) => node === step.node)?.out ?? [])
+    for (const { vmid } of context.state().plan?.nodePlans.find(({ node }) => node === step.machine)?.out ?? [])
       await context.runtime.stages.nodes.releaseKeptSnapshots?.beforeMigration(vmid, context);
     const goal = { goal: 'off-node', step } as const;
     const session = createDrainSession(step, context);
-    const firstVmids = (await readFirstGuests(step.node, context)).map(({ vmid }) => vmid);
+    const firstVmids = (await readFirstGuests(step.machine, context)).map(({ vmid }) => vmid);
     const announcesLate = step.sparesStopped !== true && firstVmids.length > 0;
     session.memory = { ...session.memory, firstVmids, announcesLate };
     // The guest decisions ask for requests, the window and the alerts again after this wait.
-    if (step.sparesStopped !== true && !announcesLate) await announceReboot(step.node, 'shutdown', context);
+    if (step.sparesStopped !== true && !announcesLate) await announceReboot(step.machine, 'shutdown', context);
     const result = await moveGuests(goal, session, session.memory.beganAtMs + minutesToMs(context.runtime.config.deadlines.drain));
     if (result.kind === 'reached') return;
     const obstacles = (await evaluateIfReadable((situation) => listDrainObstacles(step, situation), session)) ?? [];
@@ -86,7 +86,7 @@ export const drainHandler: StepHandler<DrainStep> = {
 export const stopGuestsHandler: StepHandler<StopGuestsStep> = {
   waitUntilReady: waitForWritersBeforeDrain,
   run: async (step, remembered, context) => {
-    await waitForNodeChecksToPass(step.node, context, { reboots: true }, freshClusterStateMaxAgeMs);
+    await waitForNodeChecksToPass(step.machine, context, { reboots: true }, freshClusterStateMaxAgeMs);
     await confirmStepAllowed(step, context);
     await drainHandler.run(toDrainStep(step), remembered, context);
   },
@@ -100,17 +100,17 @@ function toDrainStep(step: StopGuestsStep): DrainStep {
 }
 
 function createDrainSession(step: DrainStep, context: RunContext): Session {
-  const preconditions = consumePrefetchedPreconditions(step.node, context);
+  const preconditions = consumePrefetchedPreconditions(step.machine, context);
   // The plan also moves guests of other nodes, to free memory.
-  const planned = context.state().plan?.nodePlans.find(({ node }) => node === step.node)?.out ?? [];
+  const planned = context.state().plan?.nodePlans.find(({ node }) => node === step.machine)?.out ?? [];
   const addStartedVms = createStartedVmReader(
-    ({ vmid, node }) => node === step.node || planned.some((move) => move.vmid === vmid && move.from === node),
+    ({ vmid, node }) => node === step.machine || planned.some((move) => move.vmid === vmid && move.from === node),
     context,
   );
   return createSession(context, {
     listGuests: async (upcoming) => {
       await ensureStorageServersLocated(context);
-      const guests = limitToPrefetchBatch(upcoming ?? listFirstGuestsToMove(step.node, context), context);
+      const guests = limitToPrefetchBatch(upcoming ?? listFirstGuestsToMove(step.machine, context), context);
       const [listed] = await Promise.all([
         refreshClusterState(context),
         prefetchMigrationPreconditions(guests, context.getClusterState(), preconditions),

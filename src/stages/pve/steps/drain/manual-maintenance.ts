@@ -11,7 +11,7 @@ import { confirmStepAllowed } from '../../../../engine/disruptions/step-permissi
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
-  dependencies: ({ node }, _remembered, context) => readNodeDependencies(node, context),
+  dependencies: ({ machine: node }, _remembered, context) => readNodeDependencies(node, context),
   run: (step, _remembered, context) => wrapQueryErrorAsStepNotStarted(checkNodeAndPause(step, context)),
   // Only `proxroll undrain` can resume the run once its node is drained, so the work is over if the step is probed after that pause.
   probe: (_step, _remembered, context) =>
@@ -28,8 +28,8 @@ export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
 };
 
 async function checkNodeAndPause(step: ManualMaintenanceStep, context: RunContext): Promise<never> {
-  const cluster = await assertNodeMayGoDown(step.node, context);
+  const cluster = await assertNodeMayGoDown(step.machine, context);
   await assertCephCanSpareNode(step, cluster, context);
   await confirmStepAllowed(step, context);
-  throw new PauseError('node.drained', describeDrainedNode(step.node, cluster, context.state().temporaryChanges));
+  throw new PauseError('node.drained', describeDrainedNode(step.machine, cluster, context.state().temporaryChanges));
 }

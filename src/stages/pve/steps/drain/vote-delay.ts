@@ -16,7 +16,7 @@ export async function waitForCorosyncToNoticeDrain(node: string, context: RunCon
   if (!mayVotesDependOnUnseenGuest(cluster)) return false;
   const timeline = readTimeline(context);
   const agesMs = [...context.state().steps.values()].flatMap((state) => {
-    const { kind, node: drained } = state.step;
+    const { kind, machine: drained } = state.step;
     if (state.status !== 'done' || drained !== node || (kind !== 'drain' && kind !== 'stop-guests')) return [];
     const { ms, isCertain } = measureAge(timeline, state.endedAtMs);
     return [isCertain ? ms : 0];

@@ -22,7 +22,9 @@ const maxStateAgeMs = 2 * 60_000;
  */
 export async function waitForWritersBeforeDrain(step: DrainStep | StopGuestsStep, context: RunContext): Promise<boolean> {
   if (context.state().steps.get(step.id)?.status !== 'waiting' || listServers(step, context).length === 0) return false;
-  const limitMs = areGuestsDownForNode(step.node, context) ? maxWriterWaitInDrainMs : minutesToMs(context.runtime.config.deadlines.drain);
+  const limitMs = areGuestsDownForNode(step.machine, context)
+    ? maxWriterWaitInDrainMs
+    : minutesToMs(context.runtime.config.deadlines.drain);
   const timeoutMs = Math.min(limitMs, getTimeLeftMs(context) / 2);
   let hasWaited = false;
   const findObstacle = async (): Promise<Obstacle | undefined> => {
@@ -39,7 +41,7 @@ export async function waitForWritersBeforeDrain(step: DrainStep | StopGuestsStep
     const pause = createUnsafeRebootPause(step, verdict);
     return { kind: 'dependency', waitingFor: `a transfer to end: ${verdict.why}`, advice: verdict.fix, timeoutMs, pause };
   };
-  return waitForObstaclesToClear(step.node, findObstacle, context);
+  return waitForObstaclesToClear(step.machine, findObstacle, context);
 }
 
 /** The reboot follows `stop-guests` at once, so the servers that go down with the node count too. */
@@ -47,7 +49,7 @@ function listServers(step: DrainStep | StopGuestsStep, context: RunContext): rea
   const [cluster, state, { config }] = [context.getClusterState(), context.state(), context.runtime];
   const guests =
     step.kind === 'stop-guests'
-      ? listRestartedGuests(step.node, cluster, undefined, config)
+      ? listRestartedGuests(step.machine, cluster, undefined, config)
       : listGuestsDisruptedByStep(step, cluster, state.plan, config);
   return guests.filter(({ vmid }) => findShareProtocols(vmid, state) !== undefined);
 }

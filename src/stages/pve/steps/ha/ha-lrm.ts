@@ -13,12 +13,12 @@ export function withLrmBlock(drain: StepHandler<DrainStep>): StepHandler<DrainSt
   return {
     ...drain,
     run: async (step, remembered, context) => {
-      await unblockLrmIfNeeded(step.node, context);
+      await unblockLrmIfNeeded(step.machine, context);
       await drain.run(step, remembered, context);
     },
     probe: async (step, remembered, context) => {
       const result = await drain.probe(step, remembered, context);
-      if (result.yes) await blockLrmIfNeeded(step.node, context);
+      if (result.yes) await blockLrmIfNeeded(step.machine, context);
       return result;
     },
   };
@@ -28,7 +28,7 @@ export function withLrmBlock(drain: StepHandler<DrainStep>): StepHandler<DrainSt
  * Removes the run's block of the node's LRM, if there is one, and starts the LRM. A run that is pausing or cancelled does not wait for a node
  * that is offline, and lists the block as still in place.
  */
-export async function unblockLrmAfterMaintenance({ id, node }: DisableHaMaintenanceStep, context: RunContext): Promise<void> {
+export async function unblockLrmAfterMaintenance({ id, machine: node }: DisableHaMaintenanceStep, context: RunContext): Promise<void> {
   if (!isLrmBlocked(node, context.state().temporaryChanges)) return;
   if (id !== buildNodeStepId(node, 'maintenance-off')) {
     const { nodes } = (await refreshClusterState(context)).cluster;

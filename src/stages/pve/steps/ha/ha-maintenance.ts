@@ -59,7 +59,7 @@ interface BeforeMaintenance {
 export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, BeforeMaintenance> = {
   // The node's HA services are saved in the journal, because the HA manager forgets a service's original node if the service fails to start
   // or is removed from HA.
-  remember: ({ node }, context) => {
+  remember: ({ machine: node }, context) => {
     const { config } = context.runtime;
     const cluster = context.getClusterState();
     const leaving = listActiveGuests(cluster, node).filter((guest) => chooseEvacuationMethod(guest, cluster, config) === 'ha-manager');
@@ -78,7 +78,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
   needsRecheck: mayBeMissingQuorumVotes,
   dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
   run: async (step, _remembered, context) => {
-    const { node } = step;
+    const { machine: node } = step;
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
     await assertNoHaGuestIsStarting(node, context);
     const cluster = await readMachinesOfNode(node, context);
@@ -94,7 +94,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node } });
     await sendMaintenanceRequest(node, 'enable', context);
   },
-  probe: async ({ node }, _remembered, context) => {
+  probe: async ({ machine: node }, _remembered, context) => {
     const ha = await readHaStatus(context);
     const status = ha.nodes[node];
     // A queued request is enough, because the drain step waits until the node is really in maintenance.
@@ -119,7 +119,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
 export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
   dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
   run: async (step, _remembered, context) => {
-    const { node } = step;
+    const { machine: node } = step;
     assertNodeMayTakeHaGuests(node, context);
     await assertHaFailbackAllowed(node, context, getLastMaintenanceRequests(context).get(node)?.wanted === 'enable');
     await assertHaReturnMayBegin(step, context);
@@ -128,7 +128,7 @@ export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
   // This step does not wait for the node's HA services. The HA manager moves them back, and the later step that returns guests waits for
   // that.
   probe: async (step, _remembered, context) => {
-    const { node } = step;
+    const { machine: node } = step;
     // The HA manager's status is only trusted once the request to end maintenance has been queued. Before that, the node may look normal
     // merely because the request to begin maintenance has not been processed yet.
     if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable')
@@ -245,7 +245,7 @@ const requestPickupMs = 10_000;
 /** Asks the disruption gate again, because a request can stay in the queue for minutes while the cluster has no HA master. */
 export async function assessPendingHaMaintenance(node: string, context: RunContext): Promise<MachineDowntimeVerdict | undefined> {
   if (wasRequestedWithin(node, requestPickupMs, context)) return undefined;
-  const step = { id: buildNodeStepId(node, 'maintenance-on'), kind: 'maintenance-on', node, why: '' } as const;
+  const step = { id: buildNodeStepId(node, 'maintenance-on'), kind: 'maintenance-on', machine: node, why: '' } as const;
   const dependencies = await readDependenciesOfDisruptedGuests(step, context);
   return dependencies.length === 0 ? undefined : assessMachineDowntime(dependencies);
 }

@@ -38,8 +38,8 @@ export function withLrmDeadlockRecovery(handler: NodeStepHandlers['upgrade']): N
       const { ha } = context.getClusterState();
       const mayHang = (!ha.known || ha.value.kind === 'used') && getStepElapsedMs(step, context) >= stalledAfterMs;
       // An upgrade may restart pmxcfs. The next probe tries again, and the upgrade's own deadline limits that.
-      if (mayHang) await catchTransientError(() => cancelStalledMoves(step.node, context));
-      await handServicesBack(step.node, context);
+      if (mayHang) await catchTransientError(() => cancelStalledMoves(step.machine, context));
+      await handServicesBack(step.machine, context);
       return handler.probe(step, remembered, context);
     },
   };
@@ -68,12 +68,12 @@ async function ignoreService({ sid, node, target = 'another node', requested }: 
   const back: MachineStep = {
     id: `put-back/${title}/ha-on`,
     kind: 'guests:ha-on',
-    node: title,
+    machine: title,
     guest: { kind: guest.kind, vmid: guest.vmid },
     why: 'undoing a temporary change',
     awaited: 'the HA manager to adopt the guest',
   };
-  await context.record({ type: 'change.made', change: { kind: 'ha-ignored', node: title, sid, back, requested, onBehalfOf: node } });
+  await context.record({ type: 'change.made', change: { kind: 'ha-ignored', machine: title, sid, back, requested, onBehalfOf: node } });
   await context.record({
     type: 'warned',
     subject: node,

@@ -19,19 +19,19 @@ import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 type KernelTrialChange = Extract<TemporaryChange, { kind: 'kernel-trial' }>;
 
 export const armKernelTrialBootHandler: StepHandler<BootKernelOnceStep, { bootId: string }> = {
-  remember: async ({ node }, context) => ({ bootId: await runQuery(getHostShell(context, node), bootIdQuery) }),
-  run: async ({ node, trial }, { bootId }, context) => {
+  remember: async ({ machine: node }, context) => ({ bootId: await runQuery(getHostShell(context, node), bootIdQuery) }),
+  run: async ({ machine: node, trial }, { bootId }, context) => {
     if (isTrialEnabled(context)) await beginTrial(node, trial, bootId, context);
     else await endTrial(node, context);
   },
-  probe: async ({ node, trial }, _remembered, context) => {
+  probe: async ({ machine: node, trial }, _remembered, context) => {
     const change = findActiveKernelTrialBoot(node, context);
     if (!isTrialEnabled(context) && change === undefined) return { yes: true, detail: 'new_kernel: boot' };
     if (isTrialEnabled(context) && (await isTrialArmed(node, trial, context)))
       return { yes: true, detail: `${trial.kernel} selected for the next boot only, with ${trial.before} as the fallback` };
     return { yes: false, evidence: `the boot loader of ${node} is not set to boot kernel ${trial.kernel} once`, again: true };
   },
-  onTimeout: ({ node, trial }, evidence) => ({
+  onTimeout: ({ machine: node, trial }, evidence) => ({
     code: 'trial.failed',
     reason: {
       headline: `could not set up a one-time boot of kernel ${trial.kernel} on ${node}`,
@@ -42,7 +42,7 @@ export const armKernelTrialBootHandler: StepHandler<BootKernelOnceStep, { bootId
 };
 
 export const makeNewKernelDefaultHandler: StepHandler<MakeKernelDefaultStep> = {
-  run: async ({ node }, _remembered, context) => {
+  run: async ({ machine: node }, _remembered, context) => {
     const change = findActiveKernelTrialBoot(node, context);
     if (change === undefined) return;
     const shell = getHostShell(context, node);
@@ -55,7 +55,7 @@ export const makeNewKernelDefaultHandler: StepHandler<MakeKernelDefaultStep> = {
       throw buildUnverifiedKernelPause(change, running.value);
     await endTrial(node, context);
   },
-  probe: ({ node }, _remembered, context) => {
+  probe: ({ machine: node }, _remembered, context) => {
     const change = findActiveKernelTrialBoot(node, context);
     if (change === undefined) return Promise.resolve({ yes: true });
     return Promise.resolve({ yes: false, evidence: `${change.before} is still the default kernel on ${node}`, again: true });

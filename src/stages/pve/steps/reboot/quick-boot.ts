@@ -30,7 +30,7 @@ import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
  * @returns `false` if the node must reboot normally.
  */
 export async function loadKexecKernel(
-  { node, trial }: RebootStep,
+  { machine: node, trial }: RebootStep,
   cluster: ClusterState,
   bootId: string,
   context: RunContext,

@@ -17,7 +17,7 @@ import { cmd, rich } from '../../../../model/text/rich-text.ts';
 type GuardChange = Extract<TemporaryChange, { kind: 'guard' }>;
 
 export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
-  run: async ({ node, peers }, _remembered, context) => {
+  run: async ({ machine: node, peers }, _remembered, context) => {
     const { run, temporaryChanges } = context.state();
     const { config, buildRebootAlert: notBack } = context.runtime;
     // The alert fires only once both the reboot and the rejoin timeouts have passed, which is when the run would have paused.

@@ -75,7 +75,7 @@ interface BeforeReboot {
 export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   preparesFirst: () => true,
   // After a crash, the journaled boot ID is the only way to tell whether our reboot has happened.
-  remember: async ({ id, node }, context) => {
+  remember: async ({ id, machine: node }, context) => {
     const { bootId } = preRebootStateCache.put(id, await readPreRebootState(node, context), context);
     const seen = context.getClusterState();
     const { host } = getNodeOrThrow(seen, node);
@@ -85,14 +85,14 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   },
   // Quorum, Ceph health and bootability are not checked here, because they need the full cluster state. `assertSafeToReboot` checks them
   // right before the reboot is requested.
-  dependencies: async ({ node }, _before, context) => {
+  dependencies: async ({ machine: node }, _before, context) => {
     const writers = listGuestsLeftOnNode(node, context).map((guest) =>
       readWriterDependencies(guest, context.getClusterState(), context, { isUrgent: true }),
     );
     return [...(await Promise.all(writers)).flat(), ...(await readNodeDependencies(node, context))];
   },
   run: async (step, { bootId }, context) => {
-    const { id, node, trial, by } = step;
+    const { id, machine: node, trial, by } = step;
     let state = await preRebootStateCache.takeOrQuery(id, context, () => readPreRebootState(node, context));
     // An earlier process may already have requested the reboot, and systemd refuses a second request during a shutdown.
     if (hasRestarted(by, bootId, state.bootId) || state.stopping) return;
@@ -146,7 +146,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     await context.runtime.ports.shell.disconnect(context.hosts.get(node));
   },
   // The probe throws while the node is down. The engine keeps retrying it until the step times out.
-  probe: async ({ node, expectedKernel, by, trial }, { bootId, kernelBefore }, context) => {
+  probe: async ({ machine: node, expectedKernel, by, trial }, { bootId, kernelBefore }, context) => {
     const shell = getHostShell(context, node);
     const boot = await runQuery(shell, kernelBootIdQuery);
     const now = by === 'soft' && isSameBootIgnoringSoftReboots(boot, bootId) ? await runQuery(shell, bootIdQuery) : boot;
@@ -198,11 +198,11 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     return { yes: true, kernel: running, detail: `kernel ${running}${instead}` };
   },
   // The request may have failed, or its process may have died before it was sent.
-  readPartialResult: async ({ node, by }, { bootId }, context) => {
+  readPartialResult: async ({ machine: node, by }, { bootId }, context) => {
     if (!getNodeOrThrow(context.getClusterState(), node).host.answered || (await isRebootUnderWay(node, context))) return undefined;
     return hasRestarted(by, bootId, await runQuery(getHostShell(context, node), bootIdQuery)) ? undefined : { effect: 'none' };
   },
-  onTimeout: ({ node, trial, by }, evidence) => ({
+  onTimeout: ({ machine: node, trial, by }, evidence) => ({
     code: 'reboot.deadline',
     reason: {
       headline: `${node} has not come back from its reboot`,
@@ -260,7 +260,7 @@ async function prepareFastReboot(
   bootId: string,
   context: RunContext,
 ): Promise<FastRebootMethod | undefined> {
-  const { node, by } = step;
+  const { machine: node, by } = step;
   const isStillChosen = by !== undefined && chooseRebootMethod(node, cluster, context.runtime.config, emptyPackageSet).by === by;
   if (isStillChosen && (by === 'soft' || (await loadKexecKernel(step, cluster, bootId, context)))) return by;
   if (by === 'quick') await unloadKexecKernel(node, context);

@@ -121,13 +121,13 @@ export async function restoreAutostart(node: string, context: RunContext): Promi
 }
 
 export const restoreAutostartHandler: StepHandler<RestoreAutostartStep> = {
-  run: async ({ node }, _remembered, context) => {
+  run: async ({ machine: node }, _remembered, context) => {
     const change = findChange(node, context);
     if (change === undefined || (await isAutostartAhead(node, context))) return;
     for (const guest of await listUnrestoredGuests(change, context))
       if (guest.obstacle === undefined) await runCommandOrThrow(getHostShell(context, guest.node), guestAutostartCommand(guest, true));
   },
-  probe: async ({ node }, _remembered, context) => {
+  probe: async ({ machine: node }, _remembered, context) => {
     const change = findChange(node, context);
     if (change === undefined) return { yes: true };
     const guests = await listUnrestoredGuests(change, context);
@@ -140,7 +140,7 @@ export const restoreAutostartHandler: StepHandler<RestoreAutostartStep> = {
     return guests.some(({ obstacle }) => obstacle === undefined) ? { yes: false, again: true, evidence } : { yes: false, evidence };
   },
   pollMs: 5000,
-  onTimeout: ({ node }, evidence) => ({
+  onTimeout: ({ machine: node }, evidence) => ({
     code: 'undo.failed',
     reason: {
       headline: `could not turn "Start at boot" back on for the guests of ${node}`,

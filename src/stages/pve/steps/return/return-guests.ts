@@ -25,7 +25,7 @@ export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
     getMigrationResultsByStep(context).delete(step.id);
     const deadlineMs = context.runtime.ports.clock.elapsed() + minutesToMs(context.runtime.config.deadlines.drain);
     // After a resume, the cached cluster state may date from when the node was still down.
-    if (!getNodeOrThrow(context.getClusterState(), step.node).host.answered) await context.refreshClusterState();
+    if (!getNodeOrThrow(context.getClusterState(), step.machine).host.answered) await context.refreshClusterState();
     const addStartedVms = createStartedVmReader(({ vmid }, target) => findGuestChange(context.state(), vmid)?.home === target, context);
     const listGuests = async (): Promise<RefreshedClusterState> => addStartedVms(await refreshClusterState(context));
     const session = createSession(context, {
@@ -37,7 +37,7 @@ export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
         worsenedNode: createNodeHealthReader(context),
       },
     });
-    await decideAndPerform((situation) => recordManuallyStoppedGuests(step.node, situation), session);
+    await decideAndPerform((situation) => recordManuallyStoppedGuests(step.machine, situation), session);
     const result = await moveGuests({ goal: 'home', step }, session, deadlineMs);
     // A guest that keeps the step waiting until its deadline must not hide the failures of others.
     const failure =
@@ -66,11 +66,11 @@ function prefetchForNextNode(step: MoveGuestsBackStep, move: GuestMove, context:
   const run = context.state();
   const changes = listChangesToRevert(step, { run, timeline: readTimeline(context), cachedCluster: context.getClusterState() });
   const isLast = [...listActiveGuestMoves(run), ...changes].every(({ vmid }) => vmid === move.vmid);
-  const isCleanedUp = run.steps.get(buildNodeStepId(step.node, 'clean-up'))?.status !== 'in-flight';
+  const isCleanedUp = run.steps.get(buildNodeStepId(step.machine, 'clean-up'))?.status !== 'in-flight';
   if (isLast && isCleanedUp && findNextNode(step, run) !== undefined) context.prefetchClusterState();
 }
 
-function buildTimeoutReason({ node }: MoveGuestsBackStep, evidence: string): PauseReason {
+function buildTimeoutReason({ machine: node }: MoveGuestsBackStep, evidence: string): PauseReason {
   return {
     headline: `timed out while returning guests to ${node}`,
     evidence,

@@ -22,18 +22,21 @@ import { checkPatchedNodes } from '../verify/patched-nodes.ts';
  */
 export async function assertHaReturnMayBegin(step: Step, context: RunContext): Promise<void> {
   const { config, ports } = context.runtime;
-  const { id, node } = step;
-  if (id !== buildNodeStepId(node, 'maintenance-off')) return;
+  const { id, machine } = step;
+  if (id !== buildNodeStepId(machine, 'maintenance-off')) return;
   const request = await context.readControlRequest();
   if (request === 'stop' || (request !== 'pause' && getConfiguredWindowStatus(config, ports.clock.now()).kind !== 'closed')) return;
   const { cluster } = await refreshClusterState(context);
   // An interrupted process may have ended the maintenance already.
-  if (findHaNode(node, cluster)?.maintenanceRequested === false) return;
-  await throwIfPauseOrCancelRequested(`${node} stays in HA maintenance, so its HA guests have not returned`, ignoringCancellation(context));
+  if (findHaNode(machine, cluster)?.maintenanceRequested === false) return;
+  await throwIfPauseOrCancelRequested(
+    `${machine} stays in HA maintenance, so its HA guests have not returned`,
+    ignoringCancellation(context),
+  );
   const titles = listGuestsDisruptedByStep(step, cluster, context.state().plan, config)
     .filter((guest) => hasHaFailback(guest, cluster))
     .map(formatGuestTitle);
-  if (titles.length > 0) assertWindowOpen(`${node} stays in HA maintenance, because HA would restart ${titles.join(', ')}`, context);
+  if (titles.length > 0) assertWindowOpen(`${machine} stays in HA maintenance, because HA would restart ${titles.join(', ')}`, context);
 }
 
 /**

@@ -15,7 +15,7 @@ import { isUptimeWithin } from '../../../../model/time/age.ts';
 import { changeUpdateTrials } from '../../discovery/kernels/update-trials.ts';
 import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
-function getAcceptanceId({ node, canary }: CanaryStep): string {
+function getAcceptanceId({ machine: node, canary }: CanaryStep): string {
   return `${node}/canary/${canary.vmid}`;
 }
 
@@ -26,7 +26,7 @@ export function isCanaryAccepted(step: CanaryStep, context: RunContext): boolean
 const repairAdvice = rich`repair it, then: ${cmd`proxroll resume`}`;
 
 /** The canary has been started on the updates, and does not work. `learnFromCanaryPause` completes this pause. */
-export function createFailurePause({ node, canary }: CanaryStep, symptom: string, evidence: string): PauseError {
+export function createFailurePause({ machine: node, canary }: CanaryStep, symptom: string, evidence: string): PauseError {
   return new PauseError('canary.failed', { headline: `the canary ${canary.title} ${symptom} on ${node}`, evidence, advice: repairAdvice });
 }
 
@@ -39,7 +39,7 @@ export interface TrialObstacle {
 
 /** Something other than the updates is in the way. Nothing is recorded, so this run or a later one tries them again. */
 export function createNotTriedPause(step: CanaryStep, { evidence, remedy, isDown = false }: TrialObstacle): PauseError {
-  const { node, canary, updates } = step;
+  const { machine: node, canary, updates } = step;
   const id = getAcceptanceId(step);
   const headline = `the canary ${canary.title} could not try ${formatPackageVersions(updates)} on ${node}`;
   return new PauseError('canary.not-tried', {
@@ -58,7 +58,8 @@ export function createNotTriedPause(step: CanaryStep, { evidence, remedy, isDown
  */
 export async function learnFromCanaryPause(pause: PauseError, node: string, context: RunContext): Promise<PauseError> {
   const { step } =
-    [...context.state().steps.values()].find((one) => one.step.kind === 'canary' && one.step.node === node && one.status !== 'done') ?? {};
+    [...context.state().steps.values()].find((one) => one.step.kind === 'canary' && one.step.machine === node && one.status !== 'done') ??
+    {};
   if (pause.code !== 'canary.failed' || step?.kind !== 'canary') return pause;
   const { headline, evidence, advice } = pause.reason;
   const outage = await findNodeOutage(step, context);
@@ -89,12 +90,12 @@ async function markManualInstalls(
   const runs = [context.state(), ...(await readEarlierRuns(context.runtime.ports.store, context.state().run))];
   const upgraded = runs
     .flatMap(({ steps }) => [...steps.values()])
-    .flatMap(({ step }) => (step.kind === 'upgrade' && step.node === node ? listUpdates(step.set) : []));
+    .flatMap(({ step }) => (step.kind === 'upgrade' && step.machine === node ? listUpdates(step.set) : []));
   return updates.map((update) => (upgraded.some((one) => isSameVersion(one, update)) ? update : { ...update, isInstalledByHand: true }));
 }
 
 /** A node that crashes or is shut down takes its canary along. Each resume begins the trial again. */
-async function findNodeOutage({ id, node }: CanaryStep, context: RunContext): Promise<TrialObstacle | undefined> {
+async function findNodeOutage({ id, machine: node }: CanaryStep, context: RunContext): Promise<TrialObstacle | undefined> {
   const { steps, pauses } = context.state();
   const state = steps.get(id);
   const uptime = await tryQuery(getHostShell(context, node), nodeUptimeQuery);
@@ -109,7 +110,7 @@ async function findNodeOutage({ id, node }: CanaryStep, context: RunContext): Pr
 
 /** @param failure - It is `undefined` if the canary has passed. */
 export function recordCanaryResult(
-  { node, canary: { vmid, kind } }: CanaryStep,
+  { machine: node, canary: { vmid, kind } }: CanaryStep,
   tried: readonly SuspectVersion[],
   failure: string | undefined,
   context: RunContext,

@@ -87,28 +87,28 @@ function describeStoppedCanary(step: CanaryStep, context: RunContext): TrialObst
     : { evidence: `the run could not start it: ${error}`, remedy: rich`fix the cause; ${formatStartAdvice(step)}`, isDown: true };
 }
 
-function formatStartAdvice({ node, canary }: CanaryStep): RichText {
+function formatStartAdvice({ machine: node, canary }: CanaryStep): RichText {
   return rich`on ${node}: ${cmd`${getGuestCliTool(canary.kind)} start ${canary.vmid}`}`;
 }
 
 /** The disruption gate waits for a lock, so that the executor asks for requests and the window again afterwards. */
-async function readLock({ node, canary }: CanaryStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
+async function readLock({ machine: node, canary }: CanaryStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
   const status = await runQuery(getHostShell(context, node), guestStatusQuery(canary));
   if (status.kind === 'not-here' || status.lock === undefined) return [];
   const fix = rich`make sure that no task is using ${canary.title}, then on ${node}: ${formatUnlockCommand(canary)}`;
   return [knownValue({ kind: 'lock', lock: status.lock, fix, provider: canary.title })];
 }
 
-function readUptimeS({ node, canary }: CanaryStep, context: RunContext): Promise<number | undefined> {
+function readUptimeS({ machine: node, canary }: CanaryStep, context: RunContext): Promise<number | undefined> {
   return readGuestUptimeS(getHostShell(context, node), canary);
 }
 
 async function assertOnPatchedNode(step: CanaryStep, context: RunContext): Promise<void> {
   const location = (await runQuery(getLocalShell(context), guestLocationsQuery)).find(({ vmid }) => vmid === step.canary.vmid)?.node;
-  if (location === step.node) return;
+  if (location === step.machine) return;
   throw createNotTriedPause(step, {
     evidence: location === undefined ? 'it no longer exists' : `it is on ${location}`,
-    remedy: `bring it back to ${step.node}`,
+    remedy: `bring it back to ${step.machine}`,
   });
 }
 
@@ -117,13 +117,13 @@ function wasRestartedByTurn(step: CanaryStep, uptimeS: number, context: RunConte
   const guest = findGuest(step, context);
   const { steps } = context.state();
   // A turn without an upgrade has had the packages from its beginning.
-  const change = steps.get(buildNodeStepId(step.node, 'upgrade')) ?? steps.get(buildNodeStepId(step.node, 'drain'));
+  const change = steps.get(buildNodeStepId(step.machine, 'upgrade')) ?? steps.get(buildNodeStepId(step.machine, 'drain'));
   if (guest === undefined || change?.status !== 'done') return false;
   const method = chooseEvacuationMethod(guest, context.getClusterState(), context.runtime.config);
   return evacuationRestartsGuest(method, guest.kind) && isUptimeWithin(readTimeline(context), uptimeS, change.endedAtMs);
 }
 
-function buildGoal({ id, node, canary }: CanaryStep, context: RunContext): PowerGoal & { readonly sinceMs: number } {
+function buildGoal({ id, machine: node, canary }: CanaryStep, context: RunContext): PowerGoal & { readonly sinceMs: number } {
   const state = context.state().steps.get(id);
   const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : context.state().lastAtMs;
   return { goal: 'restarted', guest: { ...canary, node }, sinceMs };
@@ -174,16 +174,16 @@ async function explainFailedJob(
   context: RunContext,
 ): Promise<Error> {
   // Without its failed unit, a resumed step requests the restart again.
-  await removeSystemdJob(getHostShell(context, step.node), guestOperationUnitName(step.canary.vmid, context.state().run, 0), 'failed');
+  await removeSystemdJob(getHostShell(context, step.machine), guestOperationUnitName(step.canary.vmid, context.state().run, 0), 'failed');
   if (didCommandFailBeforeTouchingGuest(job.log)) return new RefusedCommandError(job.cause);
   if (command !== 'start')
     return createNotTriedPause(step, { evidence: `it did not shut down: ${job.cause}`, remedy: formatShutdownAdvice(step) });
   if (!isStartFailureCausedByHost(job.log)) return createFailurePause(step, 'does not start', job.cause);
-  return createNotTriedPause(step, { evidence: `${step.node} cannot start it: ${job.cause}`, remedy: 'fix the cause', isDown: true });
+  return createNotTriedPause(step, { evidence: `${step.machine} cannot start it: ${job.cause}`, remedy: 'fix the cause', isDown: true });
 }
 
 async function verifyProbes(step: CanaryStep, context: RunContext): Promise<StepProbeResult> {
-  const { node, canary, updates } = step;
+  const { machine: node, canary, updates } = step;
   const recorded = context.state().baselines.flatMap(({ turn, guests }) => (turn === node ? guests : []));
   const baselines = recorded.filter(({ vmid }) => vmid === canary.vmid).map(toMachineBaseline);
   const pending = { yes: false, isInterruptible: true } as const;
@@ -216,7 +216,7 @@ async function findProblem(baselines: readonly MachineBaseline[], context: RunCo
  */
 function buildUnprovenBaseline(baseline: MachineBaseline, step: CanaryStep, context: RunContext): MachineBaseline {
   const guest = findGuest(step, context);
-  const planned = findWave(context.state(), 'before', step.node)?.steps ?? [];
+  const planned = findWave(context.state(), 'before', step.machine)?.steps ?? [];
   const upgraded = planned.flatMap((other) => (other.kind === 'upgrade' ? listUpdates(other.set) : []));
   const isAllNew = step.updates.every((update) => upgraded.some((one) => isSameVersion(one, update)));
   const configured = guest === undefined || isAllNew ? [] : listConfiguredProbes(guest, context);

@@ -109,7 +109,7 @@ export function noteBootAfterReboot(node: string, bootId: string, { perRun }: Ru
 /** Ends the suspicion against a kernel whose boot was only slow. A person who resumes the run knows more, and decides with `--accept`. */
 export async function recordLateReturn(node: string, uptimeS: number, context: RunContext): Promise<void> {
   const state = context.state();
-  if (state.paused === undefined || !isRunUnattended(state) || findOverdueReboot(state)?.node !== node) return;
+  if (state.paused === undefined || !isRunUnattended(state) || findOverdueReboot(state)?.machine !== node) return;
   const { config } = context.runtime;
   const { firmware, boots } = await runQueries(getHostShell(context, node), { firmware: firmwareDurationQuery, boots: journalBootsQuery });
   const oldBootId = String(getStepRecoveryData(state, buildNodeStepId(node, 'reboot'))?.['bootId']);

@@ -56,8 +56,8 @@ interface JudgedNode extends PatchedNode {
 function listPatchedNodes(known: Partial<Pick<ClusterState, 'updateTrials' | 'nodes'>>, context: RunContext): readonly PatchedNode[] {
   const { steps, run, nodesDone } = context.state();
   return [...steps.values()].flatMap(({ step, status }) => {
-    if (step.kind !== 'rejoin' || status !== 'done' || hasLeftCluster(context.getClusterState(), step.node)) return [];
-    const { node, before: baseline } = step;
+    if (step.kind !== 'rejoin' || status !== 'done' || hasLeftCluster(context.getClusterState(), step.machine)) return [];
+    const { machine: node, before: baseline } = step;
     const reboot = steps.get(buildNodeStepId(node, 'reboot'));
     const kernel = reboot?.status === 'done' ? reboot.kernel : undefined;
     const records = listKernelRecords(known).filter((other) => other.node === node && other.run === run);
@@ -65,7 +65,7 @@ function listPatchedNodes(known: Partial<Pick<ClusterState, 'updateTrials' | 'no
     const host = (known.nodes ?? context.getClusterState().nodes).find(({ name }) => name === node)?.host;
     const running = host?.answered === true && host.facts.kernel.known ? host.facts.kernel.value.running : undefined;
     const newKernel = record ?? records.find((other) => other.kernel === running);
-    const hasRebooted = reboot !== undefined || nodesDone.some((done) => done.node === node && done.rebooted);
+    const hasRebooted = reboot !== undefined || nodesDone.some((done) => done.machine === node && done.rebooted);
     return [{ node, baseline, record, newKernel, hasRebooted }];
   });
 }

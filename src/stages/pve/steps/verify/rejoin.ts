@@ -56,10 +56,10 @@ export const waitForNodeRejoinHandler: StepHandler<WaitForNodeRecoveryStep> = {
   run: () => Promise.resolve(),
   probe: async (step, _remembered, context) => {
     const answer = await checkNodeRecovered(step, context);
-    if (answer.yes) await updateKexecEligibility(step.node, context);
+    if (answer.yes) await updateKexecEligibility(step.machine, context);
     return answer;
   },
-  onTimeout: ({ node, isManual }, evidence, advice = defaultAdvice) => ({
+  onTimeout: ({ machine: node, isManual }, evidence, advice = defaultAdvice) => ({
     code: 'rejoin.deadline',
     reason: {
       headline: isManual === true ? describeUndrainFailure(node) : `the cluster has not recovered after patching ${node}`,
@@ -79,7 +79,7 @@ function describeUndrainFailure(node: string): string {
 async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunContext): Promise<StepProbeResult> {
   const cached = await reuseResultUntilBroadcast(step, context);
   if (cached !== undefined) return cached;
-  const { node, isManual = false } = step;
+  const { machine: node, isManual = false } = step;
   const [reading, ha, damage] = await Promise.all([
     readNode(step, context),
     checkHaRecovery(node, context),
@@ -102,8 +102,8 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     (problem, index, all) => all.findIndex(({ headline }) => headline === problem.headline) === index,
   );
   const { open, accepted, acceptable } = judgeRecoveryProblems(
-    step.node,
-    isManual ? protectReturningGuests(found, listReturningGuests(step.node, context)) : found,
+    step.machine,
+    isManual ? protectReturningGuests(found, listReturningGuests(step.machine, context)) : found,
     listAcceptedIds(context.state()),
   );
   const problems = open.map(({ headline }) => headline);
@@ -117,13 +117,13 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
       open.every((problem) => clusterView.problems.includes(problem) || storages.includes(problem)) && !isBroadcastWaitOver(step, context);
     const isSlowHealing = isOnlyHealing && (await warnAboutSlowHealing(step, healingSystem, problems, context));
     const isOnlyAutostart = problems.length === 1 && reading.isStartingGuests;
-    const autostartMs = isOnlyAutostart ? estimateGuestAutostartMs(step.node, guests.known ? guests.value : []) : undefined;
+    const autostartMs = isOnlyAutostart ? estimateGuestAutostartMs(step.machine, guests.known ? guests.value : []) : undefined;
     const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
     const logged = kernelLog ?? verdict.warnings.find(({ area }) => area === 'kernel-log');
     const evidence = [...problems, ...(logged === undefined ? [] : [logged.headline])].join('; ');
     const outages = open.flatMap((problem) => (storages.includes(problem) ? (findOutage(problem, clusterView, context) ?? []) : []));
-    const isCausedElsewhere = outages.filter((outage) => isProvidedByOtherNode(outage, step.node)).length === open.length;
-    (context.perRun.nodesAwaitingStoppedGuests ??= new Set())[isCausedElsewhere ? 'add' : 'delete'](step.node);
+    const isCausedElsewhere = outages.filter((outage) => isProvidedByOtherNode(outage, step.machine)).length === open.length;
+    (context.perRun.nodesAwaitingStoppedGuests ??= new Set())[isCausedElsewhere ? 'add' : 'delete'](step.machine);
     const nodeRepair =
       ha.advice ??
       findKexecRecoveryAdvice(node, context) ??
@@ -134,7 +134,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     const repair = outages.length === 0 ? nodeRepair : joinText([...outages.map(({ advice }) => advice), otherRepair], '; ');
     if (isManual && acceptable.length > 0 && !isOnlyHealing && getStepElapsedMs(step, context) >= differenceGraceMs)
       throw new PauseError('rejoin.deadline', {
-        headline: describeUndrainFailure(step.node),
+        headline: describeUndrainFailure(step.machine),
         evidence,
         advice: addAcceptAdvice(repair, acceptable),
         acceptable,
@@ -154,7 +154,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     const advice = rich`if the storage server should be online, check it with: ${cmd`pvesm status --storage ${posixQuote(storage)}`}`;
     await context.record({
       type: 'warned',
-      subject: step.node,
+      subject: step.machine,
       headline: `storage ${storage} is now unreachable from all nodes; it holds no guest disks`,
       advice,
     });
@@ -198,7 +198,7 @@ function findRedundancyAdvice(problems: readonly NodeProblem[]): RichText | unde
 }
 
 async function findCephAdvice(
-  { node, before }: WaitForNodeRecoveryStep,
+  { machine: node, before }: WaitForNodeRecoveryStep,
   ceph: CephReading,
   problems: readonly NodeProblem[],
   context: RunContext,
@@ -273,12 +273,12 @@ interface NodeReading {
   readonly ceph: CephReading;
 }
 
-function mayHaveRebooted({ node, isManual }: WaitForNodeRecoveryStep, context: RunContext): boolean {
+function mayHaveRebooted({ machine: node, isManual }: WaitForNodeRecoveryStep, context: RunContext): boolean {
   return isManual === true || context.state().steps.has(buildNodeStepId(node, 'reboot'));
 }
 
 async function readNode(step: WaitForNodeRecoveryStep, context: RunContext): Promise<NodeReading> {
-  const { node, before, isManual = false } = step;
+  const { machine: node, before, isManual = false } = step;
   const { config } = context.runtime;
   const shell = getHostShell(context, node);
   const [now, clusterView, { daemons: cephDaemons, ...ceph }, redundancy, ownStorages = knownValue(new Map())] = await Promise.all([
@@ -331,7 +331,7 @@ interface ClusterCheckResult {
  */
 const storageGraceMs = 60_000;
 
-async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<ClusterCheckResult> {
+async function checkClusterView({ id, machine: node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<ClusterCheckResult> {
   const files = await readResourceFiles(context, {}, runQueries);
   const now = { members: files.members, resources: await getClusterResourcesWithApiFallback(getLocalShell(context), files) };
   const waiting = listStoppedVmids(context);
@@ -361,7 +361,7 @@ async function reportStoppedOnbootGuests(
   down: ClusterCheckResult['down'],
   context: RunContext,
 ): Promise<void> {
-  const { node } = step;
+  const { machine: node } = step;
   if (getStepElapsedMs(step, context) < manualRestartGraceMs) return;
   if (findNextNode(step, context.state()) === undefined) {
     const [headline, advice] = [`it has stopped during the turn of ${node}`, `check the task log of ${node}, and start it`];
@@ -404,7 +404,7 @@ async function readCephAfterTurn(
   step: WaitForNodeRecoveryStep,
   context: RunContext,
 ): Promise<CephReading & { readonly daemons: readonly CephDaemon[] }> {
-  const { node, before } = step;
+  const { machine: node, before } = step;
   const { ceph } = context.getClusterState();
   let daemons = before.cephDaemons;
   // Journals written by older proxroll releases do not list the node's daemons. In that case, the daemons that Ceph lists for the node are

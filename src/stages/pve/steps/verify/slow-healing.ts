@@ -25,7 +25,7 @@ const statusCommands = { ZFS: cmd`zpool status`, ...redundancyStatusCommands } a
  * @returns Whether the step has been waiting long enough for that warning.
  */
 export async function warnAboutSlowHealing(
-  { id, node }: Pick<Step, 'id' | 'node'>,
+  { id, machine }: Pick<Step, 'id' | 'machine'>,
   system: keyof typeof systemTitles,
   problems: readonly string[],
   context: RunContext,
@@ -37,13 +37,13 @@ export async function warnAboutSlowHealing(
   if (state?.status !== 'in-flight' || measureAge(timeline, state.startedAtMs).ms < healingWarningDelayMs) return false;
   // The warning is logged only once. Any warning about this node since the step began must be this one, because the step withdraws its
   // other warnings before it waits.
-  const hasWarned = warnings.some(({ atMs, subject }) => subject === node && isAtOrAfter(timeline, atMs, state.startedAtMs));
+  const hasWarned = warnings.some(({ atMs, subject }) => subject === machine && isAtOrAfter(timeline, atMs, state.startedAtMs));
   if (!hasWarned)
     await context.record({
       type: 'warned',
-      subject: node,
+      subject: machine,
       headline: `${what}: ${problems.join('; ')}`,
-      advice: rich`no action needed; to follow the progress, run ${system === 'Ceph' ? cmd`ceph -s` : rich`${statusCommands[system]} on ${node}`}`,
+      advice: rich`no action needed; to follow the progress, run ${system === 'Ceph' ? cmd`ceph -s` : rich`${statusCommands[system]} on ${machine}`}`,
     });
   return true;
 }

@@ -19,7 +19,7 @@ import type { FailedAttempt, GuestAttempts, Situation } from '../../../../../src
 import { clusterState, guest, ha, node, service, volume } from '../../../../builders/cluster.ts';
 import { buildSituation, minuteMs, wallNowMs, type PastEvent, type SituationInput } from '../situations.ts';
 
-export const drainStep = { id: 'pve/pve1/drain', node: 'pve1', kind: 'drain' } as DrainStep;
+export const drainStep = { id: 'pve/pve1/drain', machine: 'pve1', kind: 'drain' } as DrainStep;
 export const stopped = { status: knownValue({ kind: 'stopped' } as const) };
 export const underHa = { ha: { requested: 'started', crmState: 'started' } };
 export const earlierPause = new PauseError('drain.deadline', { headline: 'too slow', evidence: 'earlier', advice: 'hurry' });
@@ -106,7 +106,7 @@ export function pausedAt(minutesAgo: number): readonly PastEvent[] {
 }
 
 export function stepPlanned(kind: 'drain' | 'maintenance-on'): readonly PastEvent[] {
-  return [[200, { type: 'steps.planned', wave: 'turn:pve1', steps: [{ id: `pve/pve1/${kind}`, node: 'pve1', kind } as Step] }]];
+  return [[200, { type: 'steps.planned', wave: 'turn:pve1', steps: [{ id: `pve/pve1/${kind}`, machine: 'pve1', kind } as Step] }]];
 }
 
 export function stepStarted(

@@ -117,7 +117,7 @@ const withHome = (overrides: Parameters<typeof node>[1]): Required<World>['clust
 });
 const unknownRelease = withHome({ facts: { pveVersion: unknownValue('no answer'), codename: unknownValue('no answer') } });
 const olderQemu = knownValue({ 'pve-manager': '9.0.3', 'pve-qemu-kvm': '9.2.0-1', 'qemu-server': '9.0.16', 'pve-container': '6.0.9' });
-const maintenanceEnded = stepStarted(10, { id: 'pve/pve1/maintenance-off', kind: 'maintenance-off', node: 'pve1', why: 'it is back' });
+const maintenanceEnded = stepStarted(10, { id: 'pve/pve1/maintenance-off', kind: 'maintenance-off', machine: 'pve1', why: 'it is back' });
 const afterTask = (type: string, outcome: string, ago = 5): World => ({
   guests: [on('pve2', 201, managed)],
   journal: [...maintenanceEnded, changed(1, 'ha-moved', 201)],

@@ -48,7 +48,7 @@ const started = (end: Parameters<typeof operated>[3], node = 'pve1', vmid = 101)
 const noStart: World = { journal: [plan, ...started(failed)], attempts };
 const rebootedLast = [
   planned('pve1'),
-  stepPlanned(20, { id: 'pve/pve1/reboot', kind: 'reboot', node: 'pve1', why: 'a new kernel', expectedKernel: '6.17.4-2-pve' }),
+  stepPlanned(20, { id: 'pve/pve1/reboot', kind: 'reboot', machine: 'pve1', why: 'a new kernel', expectedKernel: '6.17.4-2-pve' }),
   ...started(failed),
 ];
 const oneFailure = [
@@ -252,7 +252,7 @@ testRows<World>(
   (world) => listBlockingFailures('pve1', situate(world)).map(({ vmid, operation, by }) => `${vmid} ${operation} ${by}`),
 );
 
-const maintenanceOff = (id: string, ago: number) => stepStarted(ago, { id, kind: 'maintenance-off', node: 'pve1', why: '' });
+const maintenanceOff = (id: string, ago: number) => stepStarted(ago, { id, kind: 'maintenance-off', machine: 'pve1', why: '' });
 const startFailed = { ...underHa, tasks: [{ ...task('qmstart', 5, 101, 'start failed'), node: 'pve1' }] };
 
 testRows<World>(

@@ -470,7 +470,7 @@ testReturns([
 
 const refresh = ['remember clusterReadAtMs=now', 'refresh-cluster'];
 const blocked: World = { ...noStorage, attempts: blockedFor(1) };
-const nodeDone = (node: string): PastEvent => [95, { type: 'node.done', node, packages: 1, rebooted: true, left: [] }];
+const nodeDone = (node: string): PastEvent => [95, { type: 'node.done', machine: node, packages: 1, rebooted: true, left: [] }];
 
 // What happens while the step waits.
 testReturns([

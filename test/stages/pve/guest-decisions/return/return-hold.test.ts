@@ -169,7 +169,7 @@ function pausedAtRejoin(code: 'asked' | 'rejoin.deadline'): readonly PastEvent[]
   const step = 'pve/pve1/rejoin';
   return [
     ...movedAway(),
-    ...stepStarted(20, { id: step, kind: 'rejoin', node: 'pve1', why: '' } as Parameters<typeof stepStarted>[1]),
+    ...stepStarted(20, { id: step, kind: 'rejoin', machine: 'pve1', why: '' } as Parameters<typeof stepStarted>[1]),
     [10, { type: 'run.paused', code, step, headline: '', evidence: '', advice: '' }],
   ];
 }
@@ -204,7 +204,7 @@ testReturns([
   ],
 ]);
 
-const nodeStep = (kind: string) => ({ id: `pve/pve1/${kind}`, kind, node: 'pve1', why: '' }) as Step;
+const nodeStep = (kind: string) => ({ id: `pve/pve1/${kind}`, kind, machine: 'pve1', why: '' }) as Step;
 const waiting = (kind: string): readonly PastEvent[] => [stepPlanned(20, nodeStep(kind))];
 const begun = (kind: string) => stepStarted(20, nodeStep(kind));
 const finished = (kind: string): readonly PastEvent[] => [

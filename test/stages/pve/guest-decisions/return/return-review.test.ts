@@ -45,13 +45,13 @@ const slowShutdown = (vmid: number, home: string, ago = 5): readonly PastEvent[]
 const back: MachineStep = {
   id: 'machines/truenas/open',
   kind: 'machines:open',
-  node: 'truenas',
+  machine: 'truenas',
   why: 'it was closed',
   awaited: 'its shares',
 };
 const serverOffline: PastEvent = [
   50,
-  { type: 'change.made', change: { kind: 'closed', node: 'truenas', offlineServices: [], text: '', byHand: '', back } },
+  { type: 'change.made', change: { kind: 'closed', machine: 'truenas', offlineServices: [], text: '', byHand: '', back } },
 ];
 const onLocalDisk = on('pve1', 102, { configFacts: { volumes: [volume('scsi0', 'local')] } });
 const withServer = [on('pve1'), onLocalDisk, nas('pve2'), on('pve2', 103)];

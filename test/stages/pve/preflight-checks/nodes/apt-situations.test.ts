@@ -122,7 +122,13 @@ configuring them the first time.  The configuration should be retried using
 dpkg --configure <package> or the configure menu option in dselect:
  pve-manager          Proxmox Virtual Environment Management Tools
  libpam-runtime:amd64 Runtime support for the PAM library`;
-const step = { id: 'pve/pve2/upgrade', kind: 'upgrade', node: 'pve2', why: '', set: packageSet('pve-manager', 'libpam-runtime') } as const;
+const step = {
+  id: 'pve/pve2/upgrade',
+  kind: 'upgrade',
+  machine: 'pve2',
+  why: '',
+  set: packageSet('pve-manager', 'libpam-runtime'),
+} as const;
 const ours = { whole: true };
 
 test('names the packages that dpkg reports as half configured', () =>

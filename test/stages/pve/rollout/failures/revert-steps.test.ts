@@ -29,13 +29,13 @@ const osds: TemporaryChange = { kind: 'osds-stopped', node: 'pve2', osds: [2], b
 const guard: TemporaryChange = { kind: 'guard', node: 'pve3', awaited: 'pve1', unit: 'guard' };
 const proxlb: TemporaryChange = { kind: 'proxlb', node: 'pve2' };
 const rebalance: TemporaryChange = { kind: 'rebalance', node: 'pve1', crs: 'ha=dynamic', during: 'ha=static' };
-const open: MachineStep = { id: 'machines/nas/open', kind: 'machines:open', node: 'nas', why: '', awaited: '' };
-const closed: TemporaryChange = { kind: 'closed', node: 'nas', offlineServices: ['nfs'], text: '', byHand: '', back: open };
+const open: MachineStep = { id: 'machines/nas/open', kind: 'machines:open', machine: 'nas', why: '', awaited: '' };
+const closed: TemporaryChange = { kind: 'closed', machine: 'nas', offlineServices: ['nfs'], text: '', byHand: '', back: open };
 
 /** The events that bring a step of pve2, or of the machine in `fields`, to a status. */
 function reach(status: 'waiting' | 'in-flight' | 'done', kind: string, fields: object = {}, wave?: StepGroupId): readonly RunEvent[] {
   const { node } = { node: 'pve2', ...fields };
-  const step = { id: `pve/${node}/${kind}`, kind, node, why: '', ...fields } as Step;
+  const step = { id: `pve/${node}/${kind}`, kind, machine: node, why: '', ...fields } as Step;
   const events: readonly RunEvent[] = [
     { type: 'steps.planned', wave: wave ?? `before:${node}`, steps: [step] },
     { type: 'step.started', step: step.id, why: '', remembered: {} },
@@ -44,7 +44,7 @@ function reach(status: 'waiting' | 'in-flight' | 'done', kind: string, fields: o
   return events.slice(0, { waiting: 1, 'in-flight': 2, done: 3 }[status]);
 }
 
-const endTurn = (node: string): RunEvent => ({ type: 'node.done', node, packages: 1, rebooted: true, left: [] });
+const endTurn = (node: string): RunEvent => ({ type: 'node.done', machine: node, packages: 1, rebooted: true, left: [] });
 const pauseAt = (step: string, code: PauseCode): RunEvent => ({ type: 'run.paused', step, code, headline: '', evidence: '', advice: '' });
 const restartCeph = (type: string, node = 'pve2') => reach('in-flight', 'restart-ceph', { node, daemons: [{ type, id: '2', host: node }] });
 
@@ -59,7 +59,7 @@ function buildState(changes: readonly TemporaryChange[], events: readonly RunEve
 
 /** `pve2 return [101]` is a return step that is limited to guest 101. */
 function summarise(steps: readonly Step[]): readonly string[] {
-  return steps.map((step) => `${step.node} ${step.kind}${'vmids' in step ? ` [${step.vmids.join(' ')}]` : ''}`);
+  return steps.map((step) => `${step.machine} ${step.kind}${'vmids' in step ? ` [${step.vmids.join(' ')}]` : ''}`);
 }
 
 function planAtPause(state: RunState, code: PauseCode, isEnding = false): readonly string[] {
@@ -70,7 +70,7 @@ test('reverts changes in an order in which each step has what it needs', () => {
   const trial: TemporaryChange = { kind: 'kernel-trial', node: 'pve2', bootId: 'b1', by: 'grub', kernel: '6.17', before: '6.14' };
   const steps = planRevertSteps([rebalance, proxlb, stoppedFor('nas', 104, 'pve3'), closed, moved, maintenance, noout, trial, osds, guard]);
   assert.deepEqual(
-    steps.map(({ id, kind, node }) => `${id} ${kind} ${node}`),
+    steps.map(({ id, kind, machine }) => `${id} ${kind} ${machine}`),
     [
       'put-back/pve1/guard-off guard-off pve1',
       'put-back/pve2/start-osds start-osds pve2',

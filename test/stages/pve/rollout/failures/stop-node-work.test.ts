@@ -26,7 +26,7 @@ const limit = { ...obstacle, nodes: ['pve2'], skips: 'all' } as const;
 
 /** Plans one machine for each stage, named after that stage. */
 function planStages(...stages: readonly string[]): RunEvent {
-  return { type: 'plan.made', plan: buildTestPlan({ machines: stages.map((stage) => buildTestMachinePlan({ stage, node: stage })) }) };
+  return { type: 'plan.made', plan: buildTestPlan({ machines: stages.map((stage) => buildTestMachinePlan({ stage, machine: stage })) }) };
 }
 
 async function tryStop(harness: EngineHarness, error: PauseError = blocked): Promise<boolean> {
@@ -87,7 +87,7 @@ test('a stopped turn starts its guests again, and ends once', async () => {
   assert.deepEqual(harness.listEvents('node.done'), [
     {
       type: 'node.done',
-      node: 'pve2',
+      machine: 'pve2',
       packages: 0,
       rebooted: false,
       left: ['it is stuck (exit code 1); next: proxroll resume'],

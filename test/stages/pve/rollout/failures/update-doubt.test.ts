@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { GuestMove } from '../../../../../src/engine/journal/run-state.ts';
 import { isUpdateInDoubt } from '../../../../../src/stages/pve/rollout/failures/update-doubt.ts';
 
-const nodesDone = [{ node: 'pve3', packages: 1, rebooted: false, left: [], atMs: 10 }];
+const nodesDone = [{ machine: 'pve3', packages: 1, rebooted: false, left: [], atMs: 10 }];
 const db = { vmid: 102, kind: 'qemu', title: 'vm 102', from: 'pve2', how: 'live-migration', attempt: 1, end: 'stayed' } as const;
 const refuse = (to: string, more: Partial<GuestMove> = {}): GuestMove => ({
   ...db,
@@ -31,7 +31,7 @@ test('a guest that was stuck before casts no doubt, with or without HA', () => {
   assert.equal(isUpdateInDoubt({ guests: [], nodesDone }, managed, [103]), true);
 });
 
-const turn = { node: 'pve3', packages: 0, rebooted: false, left: [], atMs: 10 };
+const turn = { machine: 'pve3', packages: 0, rebooted: false, left: [], atMs: 10 };
 for (const [what, done, method, expected] of [
   ['no turn', [], 'ha-manager', false],
   ['a turn that has changed nothing', [turn], 'ha-manager', false],
@@ -43,7 +43,7 @@ for (const [what, done, method, expected] of [
     assert.equal(isUpdateInDoubt({ guests: [], nodesDone: done }, [{ vmid: 102, method }], []), expected));
 
 test('one of several patched nodes is enough for a doubt, but a move without an error is not', () => {
-  const both = [...nodesDone, { ...turn, node: 'pve1', packages: 1 }];
+  const both = [...nodesDone, { ...turn, machine: 'pve1', packages: 1 }];
   assert.equal(isUpdateInDoubt({ guests: [refuse('pve3')], nodesDone: both }, [], []), true);
   assert.equal(isUpdateInDoubt({ guests: [{ ...db, to: 'pve3', startedAtMs: 10 }], nodesDone: both }, [], []), false);
 });

@@ -8,8 +8,8 @@ import { drainHandler, stopGuestsHandler } from '../../../../../src/stages/pve/s
 import { EngineHarness, runInlineScenario } from '../../../../engine/harness.ts';
 import { buildTestNodePlan, buildTestPlan } from '../../../../builders/plans.ts';
 
-const drain = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' } as const;
-const stopGuests = { id: 'pve/pve2/stop-guests', kind: 'stop-guests', node: 'pve2', why: '' } as const;
+const drain = { id: 'pve/pve2/drain', kind: 'drain', machine: 'pve2', why: '' } as const;
+const stopGuests = { id: 'pve/pve2/stop-guests', kind: 'stop-guests', machine: 'pve2', why: '' } as const;
 const shutdownPolicy = 'guests: { policy: { 102: shutdown } }';
 
 async function runDrain(harness: EngineHarness): Promise<void> {
@@ -275,7 +275,7 @@ for (const [step, announced] of [
   test(`${announced.length > 0 ? 'announces the reboot before it shuts a guest down' : 'announces nothing if it spares such guests'}`, async () => {
     const harness = await EngineHarness.fromScenario(`config: { ${shutdownPolicy} }`);
     Object.assign(harness.runtime, { flushNotifications: () => Promise.resolve() });
-    const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' } as const;
+    const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', machine: 'pve2', why: '' } as const;
     await harness.record({ type: 'steps.planned', wave: 'after:pve2', steps: [reboot] });
     await harness.startStep(step);
     await harness.drive(drainHandler.run(step, {}, harness.context));
@@ -317,7 +317,7 @@ test('announces the reboot only after the guest that was stuck has stopped', asy
   await harness.record({
     type: 'steps.planned',
     wave: 'after:pve2',
-    steps: [{ id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' }],
+    steps: [{ id: 'pve/pve2/reboot', kind: 'reboot', machine: 'pve2', why: '' }],
   });
   await runDrain(harness);
   const order = harness.events.filter(({ type }) => type === 'guest.leaving' || type === 'reboot.announced');

@@ -15,8 +15,8 @@ import {
 } from '../../../../../src/stages/pve/steps/ha/ha-maintenance.ts';
 import { EngineHarness } from '../../../../engine/harness.ts';
 
-const on = { id: 'pve/pve2/maintenance-on', kind: 'maintenance-on', node: 'pve2', why: '' } as const;
-const off = { id: 'pve/pve2/maintenance-off', kind: 'maintenance-off', node: 'pve2', why: '' } as const;
+const on = { id: 'pve/pve2/maintenance-on', kind: 'maintenance-on', machine: 'pve2', why: '' } as const;
+const off = { id: 'pve/pve2/maintenance-off', kind: 'maintenance-off', machine: 'pve2', why: '' } as const;
 const maintenance = { kind: 'ha-maintenance', node: 'pve2' } as const;
 const memo = { services: [] };
 const haVm = 'guests: { 102: { ha: {} } }';
@@ -34,7 +34,7 @@ async function enable(harness: EngineHarness): Promise<void> {
 
 const disable = (harness: EngineHarness) => harness.drive(haMaintenanceOffHandler.run(off, {}, harness.context));
 const probeOn = (harness: EngineHarness, node = 'pve2') =>
-  harness.drive(haMaintenanceOnHandler.probe({ ...on, node }, memo, harness.context));
+  harness.drive(haMaintenanceOnHandler.probe({ ...on, machine: node }, memo, harness.context));
 const probeOff = (harness: EngineHarness) => harness.drive(haMaintenanceOffHandler.probe(off, {}, harness.context));
 const enableByHand = (harness: EngineHarness, node = 'pve2') =>
   harness.runByHand('pve1', 'ha-manager', 'crm-command', 'node-maintenance', 'enable', node);
@@ -367,7 +367,7 @@ test('warns if the withdrawal fails, and still lists the maintenance', async () 
   assert.match(warnings.at(-1)?.headline ?? '', /^cannot withdraw the request for HA maintenance.* off pve2 .*no quorum/);
 });
 
-const drain = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' } as const;
+const drain = { id: 'pve/pve2/drain', kind: 'drain', machine: 'pve2', why: '' } as const;
 const pauseWith = (code: 'asked' | 'check.blocked') => new PauseError(code, { headline: 'h', evidence: 'e', advice: 'a' });
 
 for (const [what, error, drainStatus, isWithdrawn] of [

@@ -6,11 +6,11 @@ import { withLrmDeadlockRecovery } from '../../../../../src/stages/pve/steps/ha/
 import { buildMachineStep, buildPackageSet } from '../../../../builders/plans.ts';
 import { EngineHarness } from '../../../../engine/harness.ts';
 
-const step = { id: 'pve/pve2/upgrade', kind: 'upgrade', node: 'pve2', why: '', set: buildPackageSet() } as const;
+const step = { id: 'pve/pve2/upgrade', kind: 'upgrade', machine: 'pve2', why: '', set: buildPackageSet() } as const;
 const handler = withLrmDeadlockRecovery({ ...patchRunStages.nodes.steps.upgrade, probe: () => Promise.resolve({ yes: true }) });
 const ignored = {
   kind: 'ha-ignored',
-  node: 'vm 102 (db)',
+  machine: 'vm 102 (db)',
   sid: 'vm:102',
   back: buildMachineStep('guests:ha-on'),
   onBehalfOf: 'pve2',
@@ -93,7 +93,7 @@ test('keeps the change while HA still ignores the guest', async () => {
 test("overrides no administrator's choice, and undoes no other change", async () => {
   const harness = await createUpgrade();
   const others = [
-    { ...ignored, node: 'vm 101 (web)', sid: 'vm:101', onBehalfOf: 'pve1' },
+    { ...ignored, machine: 'vm 101 (web)', sid: 'vm:101', onBehalfOf: 'pve1' },
     { kind: 'guest-moved', vmid: 104, guest: 'qemu', title: 'vm 104', home: 'pve1', to: 'pve3', onBehalfOf: 'pve2' },
   ] as const;
   await harness.recordChanges(ignored, ...others);

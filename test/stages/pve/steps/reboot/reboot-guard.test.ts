@@ -5,8 +5,8 @@ import { startRebootAlertTimersHandler, stopRebootAlertTimersHandler } from '../
 import { EngineHarness, type HarnessOptions } from '../../../../engine/harness.ts';
 
 const unit = 'proxroll-guard-20260301-0400-0a84';
-const on = { id: 'pve/pve1/guard-on', kind: 'guard-on', node: 'pve1', why: '', peers: ['pve2', 'pve3'] } as const;
-const off = { id: 'pve/pve1/guard-off', kind: 'guard-off', node: 'pve1', why: '' } as const;
+const on = { id: 'pve/pve1/guard-on', kind: 'guard-on', machine: 'pve1', why: '', peers: ['pve2', 'pve3'] } as const;
+const off = { id: 'pve/pve1/guard-off', kind: 'guard-off', machine: 'pve1', why: '' } as const;
 const withMessages: HarnessOptions = { buildRebootAlert: (_state, peer, afterMs) => `${peer} after ${afterMs} ms` };
 
 const arm = (harness: EngineHarness) => harness.drive(startRebootAlertTimersHandler.run(on, {}, harness.context));

@@ -7,7 +7,7 @@ import { assertNodeMayGoDown, readNodeDependencies, rebootHandler } from '../../
 import { EngineHarness, type HarnessOptions } from '../../../../engine/harness.ts';
 import { withPlainText } from '../../../../support/plain-text.ts';
 
-const step: RebootStep = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' };
+const step: RebootStep = { id: 'pve/pve2/reboot', kind: 'reboot', machine: 'pve2', why: '' };
 const [oldKernel, newKernel] = ['6.14.11-4-pve', '6.17.4-2-pve'];
 const trial = { by: 'grub', kernel: newKernel, before: oldKernel } as const;
 const broken = { kind: 'exits', exitCode: 1, stdout: '', stderr: 'it failed' } as const;
@@ -236,7 +236,7 @@ for (const [when, changes, outcome] of [
   test(`${when} if the quorum device goes missing after the drain`, async () => {
     const harness = await createHarness(qdevice);
     await harness.recordChanges(...changes);
-    await harness.finishStep({ id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' });
+    await harness.finishStep({ id: 'pve/pve2/drain', kind: 'drain', machine: 'pve2', why: '' });
     const { run } = await begin(harness);
     harness.after(15_000, () => harness.world.corosync.setQdevice(false));
     assert.match(await run(), outcome);
@@ -244,7 +244,7 @@ for (const [when, changes, outcome] of [
 
 test('reboots a node that is not part of a cluster, and journals the guests that go down with it', async () => {
   const harness = await EngineHarness.fromScenario('world: lone-node\nconfig: { guests: { policy: { all: leave } } }');
-  const { run } = await begin(harness, { id: 'pve/pve1/reboot', node: 'pve1' });
+  const { run } = await begin(harness, { id: 'pve/pve1/reboot', machine: 'pve1' });
   assert.equal(await run(), 'requested');
   assert.deepEqual(
     harness.context.state().temporaryChanges.map(({ kind }) => kind),
@@ -273,8 +273,8 @@ for (const [what, isVoteLost, outcome] of [
 test('does not reboot while a node that was patched before logs new kernel errors', async () => {
   const harness = await createHarness(`nodes: { pve3: { kernel-errors: ['BUG: soft lockup'] } }`);
   const before = { bootId: 'b0', failedUnits: [], activeServices: [], storages: [], kernelErrors: [] };
-  await harness.finishStep({ id: 'pve/pve3/rejoin', kind: 'rejoin', node: 'pve3', why: '', before });
-  await harness.record({ type: 'node.done', node: 'pve3', packages: 1, rebooted: true, left: [] });
+  await harness.finishStep({ id: 'pve/pve3/rejoin', kind: 'rejoin', machine: 'pve3', why: '', before });
+  await harness.record({ type: 'node.done', machine: 'pve3', packages: 1, rebooted: true, left: [] });
   assert.match(await (await begin(harness)).run(), /^node.kernel-error/);
 });
 

@@ -9,7 +9,7 @@ export const left: RunEvent = { type: 'change.made', change: leftChange };
 
 /** Says that these guests were running when the turn of pve2 began. */
 export function planRejoin(onBoot?: readonly number[]): RunEvent {
-  const step = { id: 'pve/pve2/rejoin', kind: 'rejoin', node: 'pve2', why: '', before: { storages: [], onBoot } } as unknown as Step;
+  const step = { id: 'pve/pve2/rejoin', kind: 'rejoin', machine: 'pve2', why: '', before: { storages: [], onBoot } } as unknown as Step;
   return { type: 'steps.planned', wave: 'after:pve2', steps: [step] };
 }
 

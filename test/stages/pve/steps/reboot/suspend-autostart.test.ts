@@ -111,7 +111,7 @@ test('changes nothing on a node that is rolled back outside the cluster', async 
   assert.deepEqual([await harness.drive(suspendAutostart('pve2', { ...cluster, nodes }, harness.context)), harness.commands], [false, []]);
 });
 
-const step: RestoreAutostartStep = { id: 'pve/pve2/autostart-on', kind: 'autostart-on', node: 'pve2', why: '' };
+const step: RestoreAutostartStep = { id: 'pve/pve2/autostart-on', kind: 'autostart-on', machine: 'pve2', why: '' };
 const probe = (harness: EngineHarness) => harness.drive(restoreAutostartHandler.probe(step, {}, harness.context));
 const run = (harness: EngineHarness) => harness.drive(restoreAutostartHandler.run(step, {}, harness.context));
 

@@ -10,7 +10,7 @@ import {
 } from '../../../../../src/stages/pve/steps/return/return-permission.ts';
 import { EngineHarness } from '../../../../engine/harness.ts';
 
-const maintenanceOff = { id: 'pve/pve2/maintenance-off', kind: 'maintenance-off', node: 'pve2', why: '' } as Step;
+const maintenanceOff = { id: 'pve/pve2/maintenance-off', kind: 'maintenance-off', machine: 'pve2', why: '' } as Step;
 const closedWindow = "time_zone: UTC, windows: ['mon 01:00-02:00']";
 const containers = '110: { kind: lxc, name: dns, on: pve2, ha: {} }, 111: { kind: lxc, name: vpn, on: pve2, ha: {} }';
 
@@ -87,7 +87,7 @@ for (const [request, ofNode, ofGuests] of [
 ] as const)
   test(`a revert step reads a request to ${request} as ${ofNode}, and as ${ofGuests} if it names its guests`, async () => {
     const harness = await EngineHarness.fromScenario('guests: {}');
-    const step: MoveGuestsBackStep = { id: 'put-back/pve2/return', kind: 'return', node: 'pve2', why: '' };
+    const step: MoveGuestsBackStep = { id: 'put-back/pve2/return', kind: 'return', machine: 'pve2', why: '' };
     const context = { ...harness.context, readControlRequest: () => Promise.resolve('nothing' as const) };
     await harness.drive(harness.request(request));
     assert.equal(await harness.drive(readRequestDuringReturn(step, context)), ofNode);
@@ -104,7 +104,7 @@ test("uses a node's verification, and then each verdict, for 30 seconds", async 
     return harness.commands.length > before;
   };
   const before = { bootId: 'b0', failedUnits: [], activeServices: [], storages: [] };
-  await harness.finishStep({ id: 'pve/pve2/rejoin', kind: 'rejoin', node: 'pve2', why: '', before });
+  await harness.finishStep({ id: 'pve/pve2/rejoin', kind: 'rejoin', machine: 'pve2', why: '', before });
   assert.deepEqual(
     [await isReadAfter(29_000), await isReadAfter(1000), await isReadAfter(29_000), await isReadAfter(1000)],
     [false, true, false, true],

@@ -24,7 +24,7 @@ async function createTrial(vmid: 120 | 121 = 120, options: HarnessOptions = {}, 
   const canary =
     vmid === 120 ? ({ vmid, kind: 'qemu', title: 'vm 120 (probe)' } as const) : ({ vmid, kind: 'lxc', title: 'ct 121 (dns)' } as const);
   const updates = [qemu, { name: 'qemu-server', version: '99' }];
-  const step: CanaryStep = { id: `pve/pve2/canary-${vmid}`, kind: 'canary', node: 'pve2', why: '', canary, updates };
+  const step: CanaryStep = { id: `pve/pve2/canary-${vmid}`, kind: 'canary', machine: 'pve2', why: '', canary, updates };
   const { context, world } = harness;
   const guest = world.guest(vmid);
   // A turn probes its canaries before its upgrade. `recordBaseline` supplies the result.
@@ -56,7 +56,7 @@ async function createTrial(vmid: 120 | 121 = 120, options: HarnessOptions = {}, 
 type Trial = Awaited<ReturnType<typeof createTrial>>;
 
 const listCommands = ({ harness }: Trial) => harness.changingCommands.map((line) => line.replace(/systemd-run .*? -- /, ''));
-const nodeStep = (kind: string, fields: object = {}) => ({ id: `pve/pve2/${kind}`, kind, node: 'pve2', why: '', ...fields }) as Step;
+const nodeStep = (kind: string, fields: object = {}) => ({ id: `pve/pve2/${kind}`, kind, machine: 'pve2', why: '', ...fields }) as Step;
 
 /** Returns `CODE: EVIDENCE | REMEDY`, followed by the guests that the pause names as down. */
 function formatPause({ code, reason: { evidence, advice, guestsDown = [] } }: Pick<PauseError, 'code' | 'reason'>): string {
