@@ -14,6 +14,7 @@ import { createSystemClock } from './adapters/process/system-clock.ts';
 import { createWebUiRequestHandler } from './web/routes.ts';
 import { parseWebUiActionResult } from './web/page-actions.ts';
 import { cmd, rich } from './model/text/rich-text.ts';
+import { readFileVersion } from './adapters/files/file-version.ts';
 
 /** systemd passes the listening socket as this file descriptor (see sd_listen_fds(3)). */
 const listenFd = 3;
@@ -40,7 +41,7 @@ const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${certificateFolder}/${name}`, 'utf8')));
 if (key === undefined || cert === undefined) throw new Error('there is no certificate');
 const requestHandler = createWebUiRequestHandler({
-  store: withUpgradedState(createFileStateStore(stateFolder)),
+  store: { ...withUpgradedState(createFileStateStore(stateFolder)), readVersion: (path) => readFileVersion(`${stateFolder}/${path}`) },
   http: createHttpClient(),
   clock,
   secret: createHash('sha256').update(key).digest('hex'),

@@ -12,7 +12,7 @@ type RequestHandler = (request: WebUiRequest) => Promise<WebUiResponse>;
 const demoTicket = 'PVE:root@pam:FFFFFFFF::demo';
 
 const rootPrivileges = [
-  ...['Sys.Audit', 'Sys.Modify', 'Sys.PowerMgmt'],
+  ...['Sys.Audit', 'Sys.Modify', 'Sys.PowerMgmt', 'Sys.Syslog'],
   ...['VM.Audit', 'VM.Console', 'VM.GuestAgent.Unrestricted', 'VM.Migrate', 'VM.PowerMgmt', 'VM.Snapshot'],
 ];
 

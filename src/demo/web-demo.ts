@@ -76,7 +76,8 @@ export async function startWebDemo({ seed, speed, version, clock, onError }: Web
     secret: 'demo',
     sendAction,
     isServiceActive: () => Promise.resolve(node.isServiceActive),
-    banner: 'Demo: this cluster is simulated. Start a run: an update will break the guest “shop”, and proxroll will roll it back.',
+    banner:
+      'Demo: this cluster is simulated. Start a run: an update will break the guest “shop”, and proxroll will roll it back. Afterwards, you can roll “dns” back from its page.',
   });
   return {
     handleRequest: withDemoLogin((request) =>

@@ -29,6 +29,12 @@ const vmid = z.string().regex(/^[1-9]\d{2,8}$/);
 const machine = z.string().regex(/^(?:[1-9]\d{0,8}|node:[A-Za-z0-9][A-Za-z0-9-]{0,62}|machine:.{1,200})$/);
 const snapshot = z.string().regex(copyNamePattern);
 
+/** The day on which a dismissal or a hold ends. An empty field means none. */
+const until = z
+  .string()
+  .regex(/^(?:\d{4}-\d\d-\d\d)?$/)
+  .optional();
+
 const actionSchema = z.discriminatedUnion('wish', [
   /** Lists all nodes and guests, which only root can do. */
   z.strictObject({ wish: z.literal('resources') }),
@@ -46,25 +52,20 @@ const actionSchema = z.discriminatedUnion('wish', [
     wish: z.literal('plan-machine'),
     target: machine,
   }),
-  /** An empty `until` means that the dismissal lasts as long as its cause. */
-  z.strictObject({
-    wish: z.literal('dismiss'),
-    target: machine,
-    reason,
-    until: z
-      .string()
-      .regex(/^(?:\d{4}-\d\d-\d\d)?$/)
-      .optional(),
-  }),
+  z.strictObject({ wish: z.literal('dismiss'), target: machine, reason, until }),
   z.strictObject({ wish: z.literal('undo-dismissal'), target: machine }),
   /** Plans a guest's rollback. The answer has the snapshot and the digest with which `rollback` starts it. */
   z.strictObject({ wish: z.literal('plan-rollback'), target: vmid }),
   z.strictObject({ wish: z.literal('rollback'), target: vmid, snapshot, plan, reason }),
   z.strictObject({ wish: z.literal('pause'), run }),
-  z.strictObject({ wish: z.literal('resume'), run, pausedAtMs, ignoreWindows }),
+  /** With `accept`, the user accepts the findings that have caused this pause, like `--accept`. */
+  z.strictObject({ wish: z.literal('resume'), run, pausedAtMs, ignoreWindows, accept: z.literal('yes').optional() }),
   z.strictObject({ wish: z.literal('cancel'), run }),
-  z.strictObject({ wish: z.literal('hold') }),
-  z.strictObject({ wish: z.literal('unhold') }),
+  /** Without a schedule, these act on the whole cluster. */
+  z.strictObject({ wish: z.literal('hold'), schedule, reason, until }),
+  z.strictObject({ wish: z.literal('unhold'), schedule }),
+  z.strictObject({ wish: z.literal('hold-machine'), target: machine, reason, until }),
+  z.strictObject({ wish: z.literal('unhold-machine'), target: machine }),
   z.strictObject({ wish: z.literal('start'), plan, ignoreWindows, reason, schedule }),
   z.strictObject({ wish: z.literal('approve'), plan, reason, schedule }),
   /** Simulates a run in which the given node does not come back from its reboot. */
@@ -92,10 +93,22 @@ export function parseWebUiActionRequest(line: string): WebUiActionRequest | unde
   }
 }
 
+/** A hold with neither a node nor a schedule is on the whole cluster. */
+const holdSchema = z.strictObject({
+  node: z.string().optional(),
+  schedule: z.string().optional(),
+  /** `manual` is a hold in force whose file somebody has written by hand, which the web UI does not change. */
+  state: z.enum(['active', 'manual', 'planned', 'unknown']),
+  text: z.string(),
+});
+
+export type DisplayedHold = Readonly<z.infer<typeof holdSchema>>;
+
 const factsSchema = z.strictObject({
-  /** A one-line description of each active hold. A hold keeps proxroll from patching a node or the whole cluster. */
-  holds: z.array(z.string()),
-  isClusterOnHold: z.boolean().optional(),
+  /** When time alone outdates these facts, because a hold begins or ends, a window opens or the timer fires. */
+  validUntilMs: z.number().optional(),
+  hasSilentNode: z.literal(true).optional(),
+  holds: z.array(holdSchema).readonly(),
   timer: timerOutlookSchema.optional(),
   isNextRunOnHold: z.boolean().optional(),
   /** True if the timer only runs approved plans. */
@@ -128,7 +141,13 @@ const resourcesSchema = z.strictObject({
   guests: z.array(z.strictObject({ vmid: z.number(), node: z.string() })).readonly(),
 });
 
-const rollbackPreviewSchema = z.strictObject({ plan, snapshot, snapshotAtMs: z.number(), lines: z.array(z.string()) });
+const rollbackPreviewSchema = z.strictObject({
+  plan,
+  snapshot,
+  snapshotAtMs: z.number(),
+  isSaved: z.boolean(),
+  lines: z.array(z.string()),
+});
 
 export type RollbackPreview = Readonly<z.infer<typeof rollbackPreviewSchema>>;
 

@@ -3,9 +3,9 @@ import type { Inventory } from '../model/inventory/inventory.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { emptyPackageSet } from '../model/packages/package-set.ts';
 import { computePlanDigest } from '../model/plan/plan-digest.ts';
-import { type QueryResult, knownValue, unknownValue } from '../model/query-result.ts';
-import type { StateStore } from '../ports/store.ts';
-import { readInventory, readInventoryChangeMarker } from '../engine/inventory/inventory-file.ts';
+import { type QueryResult, knownValue, mapQueryResult, unknownValue } from '../model/query-result.ts';
+import { ignoreFileError, type StateStore } from '../ports/store.ts';
+import { inventoryPath, readInventory } from '../engine/inventory/inventory-file.ts';
 import { getRunCounter, isRunId } from '../engine/stored-runs/counter.ts';
 import { readStepProgress } from '../engine/stored-runs/progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/journal/journal.ts';
@@ -19,6 +19,8 @@ import { createRenderCache, type RenderCache } from './render-cache.ts';
 import { listRecentEvents, type DisplayedEvent } from './run-events.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 import { readOpenProblems } from '../engine/records/record-store.ts';
+import { endExpiredDismissals, releaseExpiredHolds } from '../model/inventory/expiry.ts';
+import { readStoredSummary, type ScheduleSummary } from './status-api/schedule-summary.ts';
 
 export interface DisplayedRun {
   readonly state: RunState;
@@ -49,9 +51,15 @@ export interface WebUiStoredData {
   readonly schedule?: string;
   readonly inventory: QueryResult<Inventory>;
   readonly problems: QueryResult<readonly MachineProblem[]>;
+  readonly summary: ScheduleSummary | undefined;
   readonly fingerprint: StateFingerprint;
   /** Caches values that are expensive to render. The cache is replaced whenever the stored data changes. */
   readonly cache: RenderCache;
+}
+
+export interface WebUiStore extends StateStore {
+  /** Returns a short text that changes with the file. Without this, the whole file is read. */
+  readonly readVersion?: (path: string) => Promise<string | undefined>;
 }
 
 /**
@@ -64,6 +72,8 @@ export interface StateFingerprint {
   readonly watchedRuns: readonly string[];
   readonly runsAndPlans: string;
   readonly inventory: string;
+  /** The other files beside the inventory, such as the records, the dismissals and the summary of the schedules. */
+  readonly records: string;
 }
 
 const journalTailBytes = 4096;
@@ -73,7 +83,7 @@ const journalTailBytes = 4096;
  *
  * @param previous - The previous result. Its unchanged parts are reused, because the web UI polls twice a second.
  */
-export async function readWebUiStoredData(store: StateStore, previous?: WebUiStoredData): Promise<WebUiStoredData> {
+export async function readWebUiStoredData(store: WebUiStore, previous?: WebUiStoredData): Promise<WebUiStoredData> {
   const fingerprint = await readStateFingerprint(store, previous?.fingerprint);
   if (previous !== undefined && isSameFingerprint(fingerprint, previous.fingerprint)) return addStepProgress(store, previous);
   const unfinished = await tryListUnfinishedRuns(store);
@@ -87,20 +97,21 @@ export async function readWebUiStoredData(store: StateStore, previous?: WebUiSto
     ...omitUndefined({ otherUnfinishedRuns: unfinished?.slice(1).map(stripRunDetails) }),
     ...(isNewerThanRun ? { planned: { ...latestPlan, digest: computePlanDigest(latestPlan.plan) } } : {}),
     inventory: fingerprint.inventory === previous?.fingerprint.inventory ? previous.inventory : await readInventory(store),
-    problems: await tryReadProblems(store),
+    problems: await readOpenProblems(store).then(knownValue, (error: unknown) => unknownValue(String(error))),
+    summary: await readStoredSummary(store),
     fingerprint,
     cache: createRenderCache(),
   });
 }
 
-/** A refresh or `updates --accept` can open or end a problem without changing the fingerprint. */
-export async function rereadProblems(store: StateStore, stored: WebUiStoredData): Promise<WebUiStoredData> {
-  const problems = await tryReadProblems(store);
-  return JSON.stringify(problems) === JSON.stringify(stored.problems) ? stored : { ...stored, problems, cache: createRenderCache() };
-}
-
-function tryReadProblems(store: StateStore): Promise<WebUiStoredData['problems']> {
-  return readOpenProblems(store).then(knownValue, (error: unknown) => unknownValue(String(error)));
+/** Holds and dismissals end without a change to any file. */
+export function applyExpiry(stored: WebUiStoredData, nowMs: number): WebUiStoredData {
+  const inventory = mapQueryResult(stored.inventory, (value) => releaseExpiredHolds(value, nowMs));
+  const problems = mapQueryResult(stored.problems, (value) => endExpiredDismissals(value, nowMs));
+  const isSame = <T>(a: QueryResult<T>, b: QueryResult<T>): boolean => !a.known || !b.known || a.value === b.value;
+  return isSame(inventory, stored.inventory) && isSame(problems, stored.problems)
+    ? stored
+    : { ...stored, inventory, problems, cache: createRenderCache() };
 }
 
 function tryListUnfinishedRuns(store: StateStore): Promise<readonly RunState[] | undefined> {
@@ -130,17 +141,21 @@ export function isPlanNewerThanRun({ counter }: SavedPlan, run: DisplayedRun | u
 }
 
 /** @param previous - Spares the ordering of the runs, which opens every journal, as long as no run was added or removed. */
-export async function readStateFingerprint(store: StateStore, previous?: StateFingerprint): Promise<StateFingerprint> {
-  const [runs, plans, inventory] = await Promise.all([
+export async function readStateFingerprint(store: WebUiStore, previous?: StateFingerprint): Promise<StateFingerprint> {
+  // An unreadable file must not take the whole page down. Its reader reports the same error to the user.
+  const readVersion = async (path: string) => `${path} ${await (store.readVersion?.(path) ?? store.read(path)).catch(String)}`;
+  const [runs, plans, inventory, names] = await Promise.all([
     store.list('runs'),
     store.list('plans'),
-    // An unreadable inventory must not take the whole page down. `readInventory` reports the same error to the user.
-    readInventoryChangeMarker(store).catch(String),
+    readVersion(inventoryPath),
+    store.list('inventory').catch(ignoreFileError),
   ]);
+  const paths = (names ?? []).map((name) => `inventory/${name}`).filter((path) => path.endsWith('.json') && path !== inventoryPath);
+  const records = (await Promise.all(paths.map(readVersion))).join('\n');
   const runFolders = runs.join('\n');
   const watchedRuns = previous?.runFolders === runFolders ? previous.watchedRuns : await listWatchedRuns(store, runs);
   const journalTails = await Promise.all(watchedRuns.map((run) => store.readPart(getJournalPath(run), 'end', journalTailBytes)));
-  return { runFolders, watchedRuns, runsAndPlans: [runFolders, ...plans, ...journalTails].join('\n'), inventory };
+  return { runFolders, watchedRuns, runsAndPlans: [runFolders, ...plans, ...journalTails].join('\n'), inventory, records };
 }
 
 async function listWatchedRuns(store: StateStore, folders: readonly string[]): Promise<readonly string[]> {
@@ -150,7 +165,7 @@ async function listWatchedRuns(store: StateStore, folders: readonly string[]): P
 }
 
 export function isSameFingerprint(a: StateFingerprint, b: StateFingerprint): boolean {
-  return a.runsAndPlans === b.runsAndPlans && a.inventory === b.inventory;
+  return a.runsAndPlans === b.runsAndPlans && a.inventory === b.inventory && a.records === b.records;
 }
 
 async function readDisplayedRun(
@@ -231,8 +246,11 @@ export interface WebUiViewData {
   readonly serverStartedAtMs: number;
   readonly stored: WebUiStoredData;
   readonly isServiceActive: boolean;
+  /** The summary of the schedules, unless it is out of date. */
+  readonly summary?: ScheduleSummary | undefined;
   /** Data that only root can read. It is missing until the root helper has answered. */
   readonly rootFacts?: WebUiRootOnlyData;
+  readonly hasHelperFailed?: boolean;
   readonly request?: BackgroundRequest;
   readonly rehearsal?: NodeFailureSimulationStatus;
 }

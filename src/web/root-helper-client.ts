@@ -6,7 +6,10 @@ import type { WebAccount } from './auth/login.ts';
 import { getClusterVisibility } from './auth/permissions.ts';
 import type { WebUiRootOnlyData, WebUiActionResult, WebUiActionRequest } from './page-actions.ts';
 
-const factsTtlMs = 5 * 60_000;
+/** What proxroll changes itself shows at once. This limit is for other changes, such as a hold file that somebody has written by hand. */
+const maxFactsAgeMs = 5 * 60_000;
+/** Nothing tells the web server that a node is back, or that a start has stopped waiting. */
+const maxUncertainFactsAgeMs = 15_000;
 /**
  * How long the page waits for the root helper's response before it reports the request as in progress. This is usually long enough to
  * catch a refusal, which the helper sends before it queries the cluster.
@@ -21,17 +24,22 @@ const backgroundTexts: Readonly<Record<BackgroundRequest['action'], { readonly b
 };
 
 export interface RootHelperClient {
-  /** Returns the cached data that only root can read, if there is any, and refreshes it in the background if it is too old. */
-  getFacts(ticket: string, from: string, maxAgeMs?: number): WebUiRootOnlyData | undefined;
+  /**
+   * Returns the data that only root can read. It never returns what was read for another version of the state, so it returns `undefined`
+   * if the root helper is slow or fails.
+   *
+   * @param isUncertain - True if the data may change without a new version.
+   */
+  getFacts(ticket: string, from: string, version: string, isUncertain: boolean): Promise<WebUiRootOnlyData | undefined>;
   /**
    * Asks whether scheduled runs may need an approved plan. Returns false if the systemd timer is off or starts runs without an approval,
    * and true otherwise, including when the root helper gives no answer.
    */
   mayNeedApproval(ticket: string, from: string, schedule?: string): Promise<boolean>;
-  /** Makes the next call of `getFacts` refresh the data. */
-  expireFacts(): void;
-  /** The cached data, however old it is. */
+  /** The latest answer, which lets a caller notice the next one. */
   readonly lastFacts: WebUiRootOnlyData | undefined;
+  /** True if the root helper has failed to answer the latest request for that data. */
+  readonly hasFailed: boolean;
   readonly request: BackgroundRequest | undefined;
   readonly rehearsal: NodeFailureSimulationStatus | undefined;
   perform(request: WebUiActionRequest, account: WebAccount): Promise<WebUiActionResult>;
@@ -42,31 +50,46 @@ interface RootHelperPorts {
   readonly clock: Clock;
 }
 
+interface FactsReading {
+  readonly version: string;
+  readonly askedMs: number;
+  /** This is present until the root helper has answered, and resolves when a page should stop waiting for that. */
+  wait: Promise<unknown> | undefined;
+  facts: WebUiRootOnlyData | undefined;
+  hasFailed: boolean;
+}
+
 export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): RootHelperClient {
-  let cached: { readonly askedMs: number; readonly askedAtMs: number; readonly facts?: WebUiRootOnlyData } | undefined;
+  let reading: FactsReading | undefined;
   let background: BackgroundRequest | undefined;
   let rehearsal: NodeFailureSimulationStatus | undefined;
 
-  const refreshFacts = async (ticket: string, from: string): Promise<void> => {
-    const current = { askedMs: clock.elapsed(), askedAtMs: clock.now(), ...omitUndefined({ facts: cached?.facts }) };
-    cached = current;
-    const result = await sendAction({ ticket, from, wish: { wish: 'facts' } });
-    if (cached === current && 'facts' in result) cached = { ...current, facts: result.facts };
-  };
-
-  const expireFacts = (): void => void (cached &&= { ...cached, askedMs: -Infinity });
-
-  /** A start that was refused leaves no journal, so only its time shows that the facts have changed. */
-  const hasStartPassedSince = (askedAtMs: number, facts: WebUiRootOnlyData | undefined): boolean =>
-    [facts, ...(facts?.schedules ?? [])].some((timer) => {
-      const startMs = timer?.nextRunAtMs ?? Infinity;
-      return askedAtMs < startMs && startMs <= clock.now();
-    });
+  const expireFacts = (): void => (reading = undefined);
 
   const waitBriefly = async <T>(pending: Promise<T>): Promise<T | undefined> => {
     const answered = new AbortController();
     const timeout = clock.sleep(quickAnswerTimeoutMs, answered.signal).then(() => undefined);
     return Promise.race([pending, timeout]).finally(() => answered.abort());
+  };
+
+  const readFacts = (ticket: string, from: string, version: string, facts?: WebUiRootOnlyData): FactsReading => {
+    const current: FactsReading = { version, askedMs: clock.elapsed(), wait: undefined, facts, hasFailed: false };
+    const answered = sendAction({ ticket, from, wish: { wish: 'facts' } }).then((result) => {
+      Object.assign(current, { wait: undefined, facts: 'facts' in result ? result.facts : undefined, hasFailed: !('facts' in result) });
+    });
+    current.wait = waitBriefly(answered);
+    return current;
+  };
+
+  const getFacts: RootHelperClient['getFacts'] = async (ticket, from, version, isUncertain) => {
+    if (reading?.version !== version || (reading.facts?.validUntilMs ?? Infinity) <= clock.now())
+      reading = readFacts(ticket, from, version);
+    const { askedMs, wait, facts } = reading;
+    const maxAgeMs = isUncertain || facts === undefined || facts.hasSilentNode === true ? maxUncertainFactsAgeMs : maxFactsAgeMs;
+    if (wait === undefined && clock.elapsed() - askedMs >= maxAgeMs) reading = readFacts(ticket, from, version, facts);
+    const current = reading;
+    if (current.facts === undefined) await current.wait;
+    return current.facts;
   };
 
   const performInBackground = async (
@@ -103,7 +126,10 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
 
   return {
     get lastFacts() {
-      return cached?.facts;
+      return reading?.facts;
+    },
+    get hasFailed() {
+      return reading?.hasFailed === true;
     },
     get request() {
       return background;
@@ -111,15 +137,10 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
     get rehearsal() {
       return rehearsal;
     },
-    expireFacts,
+    getFacts,
     mayNeedApproval: async (ticket, from, schedule) => {
       const result = await sendAction({ ticket, from, wish: { wish: 'approval-needed', ...omitUndefined({ schedule }) } });
       return !('isApprovalNeeded' in result) || result.isApprovalNeeded;
-    },
-    getFacts: (ticket, from, maxAgeMs = factsTtlMs) => {
-      if (cached === undefined || clock.elapsed() - cached.askedMs >= maxAgeMs || hasStartPassedSince(cached.askedAtMs, cached.facts))
-        void refreshFacts(ticket, from);
-      return cached?.facts;
     },
     perform: async (request, account) => {
       const { wish: action } = request;
@@ -129,13 +150,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       if (action.wish === 'start' || action.wish === 'rollback') return performInBackground('start', request, account);
       if (action.wish === 'what-if') return rehearse(request, action.node);
       const result = await sendAction(request);
-      if (getClusterVisibility(account.permissions) !== 'full') expireFacts();
-      else {
-        // The action may have changed a hold or a plan approval. The cached data is dropped, so that no page shows the state from before
-        // the action.
-        cached = undefined;
-        void refreshFacts(request.ticket, request.from);
-      }
+      expireFacts();
       return result;
     },
   };

@@ -5,14 +5,10 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import { defaultScheduleName } from '../model/schedules/run-schedule.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { HttpClient } from '../ports/http.ts';
-import type { StateStore } from '../ports/store.ts';
 import { markup, emptyHtml, type SafeHtml } from '../report/html/markup.ts';
-import { renderHtmlReport } from '../report/html/html-report.ts';
 import { cssColourVariables } from '../report/html/stylesheet.ts';
-import { buildRunReport } from '../report/run-report/run-report.ts';
-import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/journal/journal.ts';
 import { findPlanByDigest, readNewestFullPlan } from '../engine/approval/saved-plans.ts';
-import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
 import { createCachingLoginVerifier } from './auth/login-cache.ts';
 import { verifyLogin, type WebAccount } from './auth/login.ts';
 import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility, hasLostAuditPrivileges } from './auth/permissions.ts';
@@ -32,7 +28,8 @@ import {
   readListedRuns,
   readStateFingerprint,
   readWebUiStoredData,
-  rereadProblems,
+  applyExpiry,
+  type WebUiStore,
   selectSchedulePlan,
   type OfferedPlan,
   type StateFingerprint,
@@ -45,30 +42,33 @@ import { parseTableSelection } from './table-selection.ts';
 import type { WebUiUser } from './views/buttons.ts';
 import { renderHomePageContent, type HomePageSections } from './views/live-sections.ts';
 import { renderHomeSections } from './views/home.ts';
-import { renderInventoryHeading, toDisplayedInventory, type DisplayedInventory } from './views/inventory/inventory-summary.ts';
+import {
+  renderInventoryHeading,
+  toDisplayedInventory,
+  type AssessedInventory,
+  type DisplayedInventory,
+} from './views/inventory/inventory-summary.ts';
 import { getInventoryTableVersion, renderInventoryTable } from './views/inventory/inventory-table.ts';
 import { renderAccessDeniedPage, renderPageLayout } from './views/layout.ts';
-import { renderDismissButtons } from './views/inventory/dismiss-buttons.ts';
+import { createDismissButtons, createMachineHoldButton } from './views/inventory/machine-buttons.ts';
 import { renderMachineDetails } from './views/inventory/machine-details.ts';
-import { getMachineDetailsPath } from './views/inventory/machine-link.ts';
-import { findTargetPlanDigest, getMachineTarget, renderMachineRun } from './views/inventory/machine-run.ts';
+import { getMachineDetailsPath, getMachineTarget } from './views/inventory/machine-link.ts';
+import { findTargetPlanDigest, renderMachineRun } from './views/inventory/machine-run.ts';
 import { getPackageDetailsPath, renderPackageDetails, renderPackagesView } from './views/inventory/packages.ts';
-import {
-  renderRestrictedHomeSections,
-  renderRestrictedPlanView,
-  renderRestrictedRunReport,
-  restrictedPackagesView,
-} from './views/partial-view.ts';
+import { renderRestrictedHomeSections, renderRestrictedPlanView, restrictedPackagesView } from './views/partial-view.ts';
 import { renderRestrictedRunList, renderRunList } from './views/runs/run-list.ts';
 import { renderPlanView } from './views/plan/plan.ts';
-import { isRunActive } from './views/runs/run.ts';
 import { getManualUrl, manualPagePath } from '../model/network/address.ts';
 import { knownValue, unknownValue } from '../model/query-result.ts';
-import { readGuestHistory } from './guest-history.ts';
-import { renderGuestHistory } from './views/inventory/guest-history.ts';
+import { readMachineHistory } from './machine-history.ts';
+import { renderMachineHistory } from './views/inventory/machine-history.ts';
+import { readRunResource } from './run-pages.ts';
+import { readSiteProblems } from '../engine/records/record-store.ts';
+import type { SummarizedRow } from '../model/inventory/machine-summary.ts';
+import { omitOutdatedSummary } from './status-api/schedule-summary.ts';
 
 export interface WebUiDependencies {
-  readonly store: StateStore;
+  readonly store: WebUiStore;
   readonly http: HttpClient;
   readonly clock: Clock;
   /** The key from which CSRF tokens are derived. Only this process knows it, and it survives restarts. */
@@ -92,22 +92,15 @@ interface Views {
   /** Renders the table of packages or one package. It returns `undefined` if the path names no pending package. */
   readonly packages: (request: WebUiRequest, data: WebUiViewData, inventory: DisplayedInventory) => SafeHtml | undefined;
   readonly runs: (runs: readonly RunState[], data: WebUiViewData) => SafeHtml;
-  readonly report: (run: string, data: WebUiViewData, viewer: WebUiUser) => Promise<WebUiResponse | undefined>;
 }
 
 /** The live view is rendered at least this often, so that elapsed times keep advancing. */
 const refreshIntervalMs = 2000;
 /** The state directory is polled for changes this often. */
 const pollIntervalMs = 500;
-const problemsTtlMs = 10_000;
 /** The live stream sends an event at least this often, because the browser treats a long silence as a lost connection. */
 const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
-/**
- * How often the root-only data is refreshed while the proxroll service is active but has not begun a run. That data shows whether the
- * service is waiting for a failed check to pass.
- */
-const startingFactsTtlMs = 30_000;
 
 const notFound = markup`<h1>Page not found</h1><p><a href="/">Back to the overview</a></p>`;
 
@@ -118,11 +111,11 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)),
   );
   const root = createRootHelperClient(dependencies);
-  const serveDashboardStatus = createDashboardStatusRoute(dependencies, getViewData);
+  const serveDashboardStatus = createDashboardStatusRoute(dependencies, loadViewData);
   const serverStartedAtMs = clock.now();
   let latest: WebUiViewData | undefined;
+  let loading: Promise<unknown> = Promise.resolve();
   let cachedData: { readonly atMs: number; readonly fingerprint: StateFingerprint; readonly data: Promise<WebUiViewData> } | undefined;
-  let problemsReadAtMs = clock.elapsed();
   let cachedFingerprint: { readonly atMs: number; readonly fingerprint: Promise<StateFingerprint> } | undefined;
   let liveStreams = 0;
 
@@ -143,10 +136,14 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (getClusterVisibility(account.permissions) === 'none')
       return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, account.name));
     if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, account);
+    const current = await loadViewData();
+    if (method === 'POST' && path === '/wish') {
+      const stored = await selectPlan(current.stored, findRequestedSchedule(request));
+      return handleAction(request, createViewer(account, stored), ticket);
+    }
     const { data, inventory, viewer, views } = await (path === '/'
-      ? openOverview(account, ticket, request.from)
-      : openView(account, ticket, request.from, findRequestedSchedule(request)));
-    if (method === 'POST' && path === '/wish') return handleAction(request, viewer, ticket);
+      ? openOverview(current, account, ticket, request.from)
+      : openView(current, account, ticket, request.from, findRequestedSchedule(request)));
     if (method !== 'GET') return buildPage(405, 'Not found', viewer, notFound);
     if (path === '/') {
       const table = renderInventoryTable(inventory, parseTableSelection(request.query), data.nowMs);
@@ -159,54 +156,55 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       if (content !== undefined) return buildPage(200, 'Packages', viewer, content, '/packages');
     }
     if (path.startsWith('/machines/') && inventory.known) {
-      const { rows, isRestricted, areRunsSuspended } = inventory.value;
-      const machine = rows.find(({ row }) => getMachineDetailsPath(row) === path);
-      if (machine !== undefined) {
-        const planned = await readTargetPlan(findTargetPlanDigest(getMachineTarget(machine.row), data));
-        const history = await readGuestHistory(store, machine.row.title, data.stored.cache).then(knownValue, (error: unknown) =>
-          unknownValue(String(error)),
-        );
-        const actions = markup`${renderDismissButtons(machine, viewer)}${renderMachineRun(machine.row, planned, data, viewer)}${renderGuestHistory(machine.row, history, data, viewer)}`;
-        return buildPage(
-          200,
-          machine.row.title,
-          viewer,
-          renderMachineDetails(machine, isRestricted, data.nowMs, areRunsSuspended, actions),
-        );
-      }
+      const machine = inventory.value.rows.find(({ row }) => getMachineDetailsPath(row) === path);
+      if (machine !== undefined)
+        return buildPage(200, machine.row.title, viewer, await renderMachinePage(machine, inventory.value, data, viewer), path);
     }
-    const [, run] = /^\/runs\/(\d{8}-\d{4}-[0-9a-f]{1,8})$/.exec(path) ?? [];
-    const report = run === undefined ? undefined : await views.report(run, data, viewer);
-    return report ?? buildPage(404, 'Not found', viewer, notFound);
+    const resource = await readRunResource(store, path, data, viewer);
+    if (resource === undefined) return buildPage(404, 'Not found', viewer, notFound);
+    return 'content' in resource ? buildPage(200, resource.title, viewer, resource.content, '/runs', resource.follows) : resource;
   };
+
+  async function renderMachinePage(
+    machine: SummarizedRow,
+    inventory: AssessedInventory,
+    data: WebUiViewData,
+    viewer: WebUiUser,
+  ): Promise<SafeHtml> {
+    const { row } = machine;
+    const { cache, problems } = data.stored;
+    const planned = await readTargetPlan(findTargetPlanDigest(getMachineTarget(row), data));
+    const history = await readMachineHistory(store, row, cache).then(knownValue, (error: unknown) => unknownValue(String(error)));
+    const site = problems.known ? await cache('site-problems', '', () => readSiteProblems(store)) : undefined;
+    const buttons = [createMachineHoldButton(row, data), ...createDismissButtons(machine, site)];
+    return renderMachineDetails(machine, inventory, data, {
+      actions: renderMachineRun(row, planned, data, viewer, buttons),
+      history: renderMachineHistory(row, history, data, viewer),
+    });
+  }
 
   /**
    * Returns the page data and the renderers that are appropriate for an account. All routes use this function, so that only one place
    * decides what an account may see.
    */
   async function openView(
+    common: WebUiViewData,
     account: WebAccount,
     ticket: string,
     from: string,
     schedule?: string,
   ): Promise<{ data: WebUiViewData; inventory: DisplayedInventory; viewer: WebUiUser; views: Views }> {
-    const common = await getViewData();
-    const shared = schedule === undefined ? common : { ...common, stored: await selectSchedulePlan(store, common.stored, schedule) };
+    const shared = { ...common, stored: await selectPlan(common.stored, schedule) };
     const { stored, nowMs } = shared;
     const { request, rehearsal } = root;
-    const areRunsSuspended = findUnfinishedDisplayedRun(stored)?.state.manualNode !== undefined;
-    const viewer: WebUiUser = {
-      ...account,
-      token: createHmac('sha256', secret).update(account.name).digest('hex').slice(0, 32),
-      findMissing: (action) => findMissingPrivileges(account.permissions, action, getShownScope(action, stored)),
-    };
+    const viewer = createViewer(account, stored);
     if (getClusterVisibility(account.permissions) !== 'full') {
       // A user who may see only part of the cluster is shown only their own requests, whose answers the root helper has redacted. Answers
       // to other users may name nodes and guests that this user must not see.
       const isOwnRequest = request?.by === account.name && request.isRedacted;
       return {
         data: isOwnRequest ? { ...shared, request } : shared,
-        inventory: toDisplayedInventory(stored, nowMs, { restrictedTo: account.permissions, areRunsSuspended }),
+        inventory: toDisplayedInventory(common, account),
         viewer,
         views: {
           home: renderRestrictedHomeSections,
@@ -216,39 +214,49 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
           },
           packages: () => restrictedPackagesView,
           runs: renderRestrictedRunList,
-          report: servePartialReport,
         },
       };
     }
     const isBeforeRun = shared.isServiceActive && findUnfinishedDisplayedRun(stored) === undefined;
-    const rootFacts = root.getFacts(ticket, from, isBeforeRun ? startingFactsTtlMs : undefined);
+    const rootFacts = await root.getFacts(ticket, from, getFactsVersion(common), isBeforeRun);
+    const data = { ...shared, ...omitUndefined({ rootFacts, request, rehearsal }), hasHelperFailed: root.hasFailed };
+    const version = JSON.stringify([Math.floor(nowMs / 60_000), data.isServiceActive, data.summary ?? rootFacts?.timer]);
     return {
-      data: { ...shared, ...omitUndefined({ rootFacts, request, rehearsal }) },
-      inventory: common.stored.cache('inventory', JSON.stringify([Math.floor(nowMs / 60_000), rootFacts?.timer]), () =>
-        toDisplayedInventory(stored, nowMs, { timer: rootFacts?.timer, areRunsSuspended }),
-      ),
+      data,
+      inventory: common.stored.cache('inventory', version, () => toDisplayedInventory(data)),
       viewer,
       views: {
         home: renderHomeSections,
         plan: renderLatestPlan,
         packages: renderPackages,
         runs: renderRunList,
-        report: serveFullReport,
       },
     };
   }
 
+  function selectPlan(stored: WebUiStoredData, schedule: string | undefined): WebUiStoredData | Promise<WebUiStoredData> {
+    return schedule === undefined ? stored : selectSchedulePlan(store, stored, schedule);
+  }
+
+  function createViewer(account: WebAccount, stored: WebUiStoredData): WebUiUser {
+    return {
+      ...account,
+      token: createHmac('sha256', secret).update(account.name).digest('hex').slice(0, 32),
+      findMissing: (action) => findMissingPrivileges(account.permissions, action, getShownScope(action, stored)),
+    };
+  }
+
   /** The overview offers the plan of the schedule that starts next. */
-  async function openOverview(account: WebAccount, ticket: string, from: string): ReturnType<typeof openView> {
-    const view = await openView(account, ticket, from);
+  async function openOverview(common: WebUiViewData, account: WebAccount, ticket: string, from: string): ReturnType<typeof openView> {
+    const view = await openView(common, account, ticket, from);
     const next = findNextSchedule(view.data.rootFacts?.schedules)?.name ?? defaultScheduleName;
     return next === defaultScheduleName || findUnfinishedDisplayedRun(view.data.stored) !== undefined
       ? view
-      : openView(account, ticket, from, next);
+      : openView(common, account, ticket, from, next);
   }
 
-  /** Returns the current page data. It is cached briefly and shared by all connected browsers. */
-  async function getViewData(): Promise<WebUiViewData> {
+  /** Returns the page data for the live streams, which share it briefly. */
+  async function getSharedViewData(): Promise<WebUiViewData> {
     const fingerprint = await getFingerprint();
     if (
       cachedData !== undefined &&
@@ -276,23 +284,28 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     }
   }
 
-  async function loadViewData(): Promise<WebUiViewData> {
-    let stored = await readWebUiStoredData(store, latest?.stored);
-    if (clock.elapsed() - problemsReadAtMs >= problemsTtlMs) {
-      problemsReadAtMs = clock.elapsed();
-      stored = await rereadProblems(store, stored);
-    }
-    const isServiceActive = await dependencies.isServiceActive();
-    // When the proxroll service starts or stops, the next scheduled start, the plan approval and the last refused start can change, so the
-    // cached values are expired. If no page was open meanwhile, only the journal shows that the service has run.
-    const [before, now] = [latest?.stored.run?.state, stored.run?.state];
-    const hasRunMoved = before?.run !== now?.run || before?.phase !== now?.phase || before?.pauses.length !== now?.pauses.length;
-    if (latest !== undefined && (latest.isServiceActive !== isServiceActive || hasRunMoved)) root.expireFacts();
-    return (latest = { nowMs: clock.now(), serverStartedAtMs, stored, isServiceActive });
+  /** Reads whatever has changed. The reads take turns, so that each reuses the result of the one before. */
+  function loadViewData(): Promise<WebUiViewData> {
+    const load = async (): Promise<WebUiViewData> => {
+      const read = await readWebUiStoredData(store, latest?.stored);
+      const [isServiceActive, nowMs] = [await dependencies.isServiceActive(), clock.now()];
+      const stored = applyExpiry(read, nowMs);
+      return (latest = { nowMs, serverStartedAtMs, stored, isServiceActive, summary: omitOutdatedSummary(stored.summary, nowMs) });
+    };
+    const data = loading.then(load, load);
+    loading = data;
+    return data;
   }
 
-  function buildPage(status: number, title: string, { name }: WebAccount, content: SafeHtml, currentPath?: string): WebUiTextResponse {
-    const options = { title, accountName: name, ...omitUndefined({ currentPath, banner: dependencies.banner }) };
+  function buildPage(
+    status: number,
+    title: string,
+    { name }: WebAccount,
+    content: SafeHtml,
+    currentPath?: string,
+    follows = currentPath !== undefined,
+  ): WebUiTextResponse {
+    const options = { title, accountName: name, follows, ...omitUndefined({ currentPath, banner: dependencies.banner }) };
     return buildHtmlResponse(status, renderPageLayout(options, content));
   }
 
@@ -324,8 +337,8 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   }
 
   /** Returns `undefined` unless the action comes from a machine's page, which does not show the latest plan. */
-  async function findScopeOfOneMachine(action: WebUiAction): Promise<PermissionScope | undefined> {
-    if ('target' in action) return getTargetPermissionScope(action.target);
+  async function findScopeOfOneMachine(action: WebUiAction, { permissions }: WebAccount): Promise<PermissionScope | undefined> {
+    if ('target' in action) return getTargetPermissionScope(action.target, permissions);
     const planned = action.wish === 'start' ? await readTargetPlan(action.plan) : undefined;
     return planned && getPlanPermissionScope(planned.plan);
   }
@@ -339,7 +352,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
         refused: 'the request did not come from a form on this page',
         advice: 'go back, reload the page and try again',
       });
-    const scope = await findScopeOfOneMachine(action);
+    const scope = await findScopeOfOneMachine(action, viewer);
     const missing = scope === undefined ? viewer.findMissing(action.wish) : findMissingPrivileges(viewer.permissions, action.wish, scope);
     if (missing.length > 0) {
       const evidence = `missing privileges: ${formatMissingPrivileges(missing)}`;
@@ -376,7 +389,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
             // The `login` event makes the browser reload the page, which removes any content that the account may no longer see.
             if (login.kind !== 'person' || hasLostAuditPrivileges(permissions, login.account.permissions)) return send('login', '');
             ({ permissions } = login.account);
-            const { data, inventory, viewer, views } = await openOverview(login.account, ticket, from);
+            const { data, inventory, viewer, views } = await openOverview(await getSharedViewData(), login.account, ticket, from);
             // The machine table depends on each browser's filter, so only a version string is sent. The browser fetches the table again
             // when that string changes.
             const parts = [
@@ -394,44 +407,6 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       },
     };
   }
-
-  async function serveFullReport(run: string, data: WebUiViewData): Promise<WebUiResponse | undefined> {
-    const shown = data.stored.run;
-    const activeRun = shown?.state.run === run && !isRunOver(shown.state) ? shown : undefined;
-    const storedReport = activeRun === undefined ? await readStoredReport(run) : undefined;
-    const isExecuting = activeRun !== undefined && isRunActive(activeRun.state, data);
-    const body = storedReport ?? (await renderReportFromJournal(run, activeRun?.earlierRuns ?? [], isExecuting));
-    // The HTML report has inline styles and no scripts, so it needs its own content security policy.
-    const policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-    return body === undefined ? undefined : buildHtmlResponse(200, addBackLink(body), { 'content-security-policy': policy });
-  }
-
-  async function readStoredReport(run: string): Promise<string | undefined> {
-    const html = await store.read(`runs/${run}/report.html`);
-    return html === undefined ? undefined : ((await readJournal(run))?.upgrade.maskReport(html) ?? html);
-  }
-
-  /** Renders the report from the journal, for a run that is still active or has no stored report. */
-  async function renderReportFromJournal(run: string, earlierRuns: readonly RunState[], isExecuting: boolean): Promise<string | undefined> {
-    const journal = await readJournal(run);
-    return journal === undefined ? undefined : renderHtmlReport(buildRunReport(journal.entries, earlierRuns, isExecuting));
-  }
-
-  async function servePartialReport(run: string, _data: WebUiViewData, viewer: WebUiUser): Promise<WebUiResponse | undefined> {
-    const journal = await readJournal(run);
-    return journal === undefined ? undefined : buildPage(200, `Run ${run}`, viewer, renderRestrictedRunReport(journal.state, viewer));
-  }
-
-  async function readJournal(run: string): Promise<ReturnType<typeof parseJournal> | undefined> {
-    const text = await store.read(getJournalPath(run));
-    if (text === undefined) return undefined;
-    try {
-      return parseJournal(run, text);
-    } catch (error) {
-      if (error instanceof JournalDamagedError) return undefined;
-      throw error;
-    }
-  }
 }
 
 /**
@@ -441,6 +416,11 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
 function getShownScope(action: WebUiAction['wish'], { planned, run }: WebUiStoredData): PermissionScope {
   if (action === 'start' || action === 'approve') return getPlanPermissionScope(planned?.plan);
   return action === 'pause' || action === 'resume' || action === 'cancel' ? getRunPermissionScope(run?.state) : 'cluster';
+}
+
+/** Commands write a new summary. The service changes the approval and the last start when it starts, stops, or moves a run on. */
+function getFactsVersion({ stored: { summary, run }, isServiceActive }: WebUiViewData): string {
+  return JSON.stringify([summary, isServiceActive, run?.state.run, run?.state.phase, run?.state.pauses.length]);
 }
 
 /** Returns the named schedule that the plan page, or one of its forms, is about. */
@@ -464,14 +444,6 @@ function renderPackages(
 
 function buildAssetResponse(type: string, body: string): WebUiResponse {
   return { status: 200, headers: { ...httpSecurityHeaders, 'content-type': `${type}; charset=utf-8` }, body };
-}
-
-/**
- * Adds a link to the overview to a run's HTML report. The stored report has no such link, because it is also sent by email and opened as a
- * file.
- */
-function addBackLink(reportHtml: string): string {
-  return reportHtml.replace('<header>', '<header><p><a href="/">&larr; Back to the overview</a></p>');
 }
 
 function isSameSecret(a: string, b: string): boolean {

@@ -11,7 +11,7 @@ export const maxSearchLength = 100;
 export const tableFilters = {
   all: () => true,
   attention: ({ summary }) => needsAttention(summary.level),
-  security: ({ lastKnownCounts }) => (lastKnownCounts?.security ?? 0) > 0,
+  security: ({ lastKnownCounts, summary }) => (lastKnownCounts?.security ?? 0) > 0 || summary.exposure !== undefined,
   restart: ({ needsRestart }) => needsRestart === true,
   unknown: ({ row, whyUnknown }) => !isLeftAlone(row) && whyUnknown !== undefined,
   unsupported: ({ isOutOfSupport }) => isOutOfSupport,
@@ -29,8 +29,7 @@ const sortValues = {
   security: ({ lastKnownCounts }) => lastKnownCounts?.security,
   restart: ({ needsRestart }) => (needsRestart === undefined ? undefined : Number(needsRestart)),
   patched: ({ row }) => row.lastPatchedAtMs,
-  checked: ({ dataAsOfMs }) => dataAsOfMs,
-  next: ({ row }) => (row.enrolled ? Number(row.skipReason === undefined && !isUnscheduled(row)) : undefined),
+  next: ({ row }) => (row.enrolled ? Number((row.skipReason ?? row.hold) === undefined && !isUnscheduled(row)) : undefined),
 } as const satisfies Readonly<Record<string, (assessed: SummarizedRow) => string | number | undefined>>;
 
 export type TableColumn = keyof typeof sortValues;
@@ -120,13 +119,14 @@ export function searchRows(rows: readonly SummarizedRow[], words: readonly strin
   return rows.filter((assessed) => words.every((word) => containsWord(assessed, word)));
 }
 
-/** Searches the machine's name, node and release, its pending packages, and the CVEs of its fixes. */
+/** Searches the machine's name, node and release, its pending packages and applications, and the CVEs of its fixes. */
 function containsWord({ row }: SummarizedRow, word: string): boolean {
   const contains = (text: string | undefined) => text?.toLowerCase().includes(word) === true;
   const { updates = [], keptBack = [] } = row.reading ?? {};
   return (
     [row.title, row.node, row.release?.name].some(contains) ||
     keptBack.some(contains) ||
+    row.applications?.some(({ name }) => contains(name)) === true ||
     updates.some(({ name, cves }) => contains(name) || (cves?.known === true && cves.value.some(contains))) ||
     row.cveFixes.some(({ cves }) => cves.some(contains))
   );

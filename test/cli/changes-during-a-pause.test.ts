@@ -40,9 +40,10 @@ function assertUnchanged(program: SimulatedProgram, vmid: number): void {
 
 /** The run has failed, but a destroyed guest leaves no open problem. */
 async function assertFailedForDestroyedGuest(program: SimulatedProgram): Promise<void> {
-  const { exit, out } = await program.calls(['status', '--json']);
+  const { out } = await program.calls(['status', '--json']);
   const { outcome, problems } = JSON.parse(out) as { readonly outcome: string; readonly problems?: unknown };
-  assert.deepEqual({ outcome, problems, exit }, { outcome: 'incomplete', problems: undefined, exit: 0 });
+  assert.deepEqual({ outcome, problems }, { outcome: 'incomplete', problems: undefined });
+  assert.match((await program.calls(['status'])).out, /The failures of this run are no longer open/);
 }
 
 function replaceWiki({ world }: SimulatedProgram): void {

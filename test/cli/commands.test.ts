@@ -561,11 +561,17 @@ const statuses: readonly [obligation: string, actions: Partial<CliActions>, exit
   [
     'without any run it must say so',
     stored(undefined),
-    0,
+    6,
     /^The update status is unknown\..*\n\nThis test has no inventory\nThere has been no run on this node yet\. Preview a run: proxroll plan\n/,
     /^$/,
   ],
-  ['of a finished run it must exit 0', stored(finished), 0, /^The last run ended at 04:06\. 2 nodes were patched\./m, /^$/],
+  [
+    'of a finished run, but without update data, it must exit 6',
+    stored(finished),
+    6,
+    /^The last run ended at 04:06\. 2 nodes were patched\./m,
+    /^$/,
+  ],
   [
     'of a paused run it must exit 4',
     stored(paused),
@@ -954,10 +960,11 @@ test('reports what runs left on the local node even when Proxmox VE does not res
     readEarlierRuns: () => Promise.resolve([]),
     flushListeners: () => Promise.resolve(),
     cancel: () => Promise.resolve('nothing' as const),
+    hasScheduleSummary: () => Promise.resolve(false),
   };
   for (const argv of ['status', 'changes', 'report', 'history', 'history show RUN', 'pause', 'cancel'])
     await runFakeCli(argv.split(' '), { environment: environment(actions) });
-  assert.deepEqual([...new Set(needs)], ['records']);
+  assert.deepEqual([...new Set(needs)], ['records', 'records-without-secrets']);
   assert.ok(needs.length >= 7);
   await runFakeCli(['check'], { environment: environment(checking()) });
   assert.equal(needs.at(-1), 'cluster');

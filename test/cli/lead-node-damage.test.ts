@@ -17,13 +17,14 @@ async function patchLeadNode(config = '') {
   const { world, clock } = program;
   const read = async (line: string) => (await program.calls(line.split(' '))).out.replaceAll(/\s+/g, ' ');
   await read('run --yes');
-  /** Returns the exit code of `status` after the refresh, and the notifications. */
+  /** Returns the level of the verdict after the refresh, and the notifications. The timer is off, so the waiting nodes always need attention. */
   const refreshAfter = async (days: number) => {
     await clock.pass(days * dayMs);
     const messages: string[] = [];
     program.onTold = (_receiver, { kind, severity, outcome }) => messages.push(`${kind} ${severity}: ${outcome}`);
     await read('updates --refresh');
-    return [(await program.calls(['status'])).exit, ...messages];
+    const { updates } = JSON.parse((await program.calls(['status', '--json'])).out) as { readonly updates: { readonly level: string } };
+    return [updates.level, ...messages];
   };
   return { program, world, read, refreshAfter, lead: world.node('pve3') };
 }
@@ -52,7 +53,7 @@ test("the reboot of proxroll's own node does not restart the trial", async () =>
   await refreshAfter(2);
   publishPackages(world.node('pve1'), [{ name: 'libc6', to: '2.41-14' }]);
   await program.runs();
-  assert.deepEqual(await refreshAfter(1.5), [0]);
+  assert.deepEqual(await refreshAfter(1.5), ['attention']);
   await read('run pve2 --yes');
   assert.equal(world.node('pve2').runningKernel, kernel);
 });
@@ -62,15 +63,15 @@ test('a node that got worse is reported at the beginning, weekly, at the end and
   // This site patches by hand, and would otherwise also be told that its timer is off.
   await read('hold --cluster --until 2030-01-01');
   lead.downLinks.add('eno2');
-  assert.deepEqual(await refreshAfter(1), [6, 'unhealthy error: new: pve3, got worse']);
-  assert.deepEqual(await refreshAfter(1), [6]);
-  assert.deepEqual(await refreshAfter(6), [6, 'unhealthy error: still open: pve3, got worse']);
+  assert.deepEqual(await refreshAfter(1), ['broken', 'unhealthy error: new: pve3, got worse']);
+  assert.deepEqual(await refreshAfter(1), ['broken']);
+  assert.deepEqual(await refreshAfter(6), ['broken', 'unhealthy error: still open: pve3, got worse']);
   lead.downLinks.clear();
-  assert.deepEqual(await refreshAfter(1), [0, 'problems info: resolved: pve3, formerly "got worse"']);
+  assert.deepEqual(await refreshAfter(1), ['attention', 'problems info: resolved: pve3, formerly "got worse"']);
   lead.downLinks.add('eno2');
-  assert.deepEqual(await refreshAfter(1), [6, 'unhealthy error: new: pve3, got worse']);
+  assert.deepEqual(await refreshAfter(1), ['broken', 'unhealthy error: new: pve3, got worse']);
   world.boot.cutPower(lead, 'power', false);
-  assert.deepEqual(await refreshAfter(1), [6]);
+  assert.deepEqual(await refreshAfter(1), ['broken']);
 });
 
 for (const setting of ['pause', 'warn'])
@@ -83,5 +84,5 @@ for (const setting of ['pause', 'warn'])
     await read(`${/run --now( --accept \S+)?/.exec(findings)?.[0]} --yes`);
     await program.ends();
     assert.equal(world.node('pve1').runningKernel, kernel);
-    assert.equal((await refreshAfter(1))[0], 0);
+    assert.equal((await refreshAfter(1))[0], 'ok');
   });

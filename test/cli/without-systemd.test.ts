@@ -60,7 +60,8 @@ test('every command that reads records works without systemd and without /etc/pv
     rescue.systemd = answer;
     for (const command of answer === notBooted ? commands : ['history', 'status']) {
       const { exit, out, err } = await call(command);
-      assert.deepEqual([command, exit, out === ''], [command, 0, false], err);
+      // `status` cannot tell whether the timer will patch anything, which is no all-clear.
+      assert.deepEqual([command, exit, out === ''], [command, command.startsWith('status') ? 6 : 0, false], err);
     }
   }
 });

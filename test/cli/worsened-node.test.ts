@@ -4,9 +4,8 @@ import { test } from 'node:test';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { assessInventoryRow } from '../../src/model/inventory/status.ts';
 import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
-import { renderMachineDetails } from '../../src/web/views/inventory/machine-details.ts';
+import { renderMachineFacts } from '../web/machine-page.ts';
 import { SimulatedProgram } from './simulated-program.ts';
-import { addSummary } from '../model/inventory/rows.ts';
 
 const kernel = '6.14.11-5-pve';
 
@@ -69,8 +68,7 @@ test('every view names a lost storage and the suspect packages, until the storag
   const stored = await readInventory(program.disk.open());
   const row = stored.known ? stored.value.rows.find(({ name }) => name === 'pve3') : undefined;
   assert.ok(row !== undefined);
-  const render = (isRestricted: boolean) =>
-    renderMachineDetails(addSummary(assessInventoryRow(row, program.clock.now())), isRestricted, 0).source;
+  const render = (isRestricted: boolean) => renderMachineFacts(assessInventoryRow(row, program.clock.now()), isRestricted, 0);
   assert.match(render(false), finding);
   assert.doesNotMatch(render(true), /pve-firmware|storage shared/);
 

@@ -59,7 +59,7 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
   });
 
   test(
-    'starts, pauses and resumes a simulated run in the browser, and shows its rollback',
+    'starts, pauses and resumes a simulated run in the browser, shows its rollback, and rolls a guest back on request',
     { skip: skipUnlessInstalled('chromium') },
     async (context) => {
       const browser = await launchBrowser();
@@ -73,10 +73,10 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
       };
       await tab.goto(demo.url);
       await tab.getByText('Start now').click();
-      await Promise.all([demo.runUntil(/Pause after pve/), press('Start the run')]);
-      await press('Pause after');
+      await Promise.all([demo.runUntil(/Pause between machines/), press('Start the run')]);
+      await press('Pause between machines');
       // The page has no button to pause until the run has been resumed.
-      const resumed = demo.runUntil(/Pause after pve/);
+      const resumed = demo.runUntil(/Pause between machines/);
       await tab.getByRole('heading', { name: 'The run is paused' }).waitFor();
       await Promise.all([resumed, press('Resume')]);
       await tab.locator('#now .badge', { hasText: 'Running' }).waitFor();
@@ -86,6 +86,11 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
       await tab.getByText('shop was rolled back and works').first().waitFor();
       await tab.locator('.inventory tr', { hasText: /^pve2 nodeUp to date/ }).waitFor();
       assert.deepEqual((await runAxe(tab)).violations, []);
+      await tab.getByRole('link', { name: 'dns', exact: true }).click();
+      await press('Plan a rollback');
+      await tab.getByText('Roll back…').click();
+      await Promise.all([demo.runUntil(/dns was rolled back on request/), press('Save and roll back')]);
+      await tab.getByText('dns was rolled back on request').first().waitFor();
       assert.deepEqual([...problems, ...demo.errors], []);
     },
   );

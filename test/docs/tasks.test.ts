@@ -634,7 +634,7 @@ testTask('Make a change with a ticket', {
       reader.world.node('pve1').files.set('/run/reboot-required', '');
       assert.equal(await letTimerFire(reader), 3);
       assert.deepEqual(listKernels(reader.world), [oldKernel, oldKernel]);
-      assert.match(await reader.type('proxroll status'), /changed since plan \w+ was approved/);
+      assert.match(await reader.type('proxroll status', 6), /changed since plan \w+ was approved/);
     },
   },
 });
@@ -697,7 +697,7 @@ testTask('Ask from cron whether anything needs you', {
         config: 'guests.patch.intranet: { reboot: never }',
       });
       await patchEverything(reader);
-      assert.equal((await reader.follow(1, [0, 0]))[1], 'attention');
+      assert.equal((await reader.follow(1, [6, 0]))[1], 'attention');
     },
   },
 });

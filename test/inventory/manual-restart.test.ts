@@ -4,9 +4,8 @@ import { test } from 'node:test';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { assessInventoryRow } from '../../src/model/inventory/status.ts';
-import { renderMachineDetails } from '../../src/web/views/inventory/machine-details.ts';
+import { renderMachineFacts } from '../web/machine-page.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
-import { addSummary } from '../model/inventory/rows.ts';
 
 const pending = [{ name: 'libssl3t64', from: '3.5.1-1', to: '3.5.1-2', origin: 'Debian-Security:13/stable-security' }];
 const container = { kind: 'lxc', on: 'pve2', inside: { pending } };
@@ -38,10 +37,7 @@ test('a guest that no run restarts is shown with the command that does', async (
   const row = inventory.known ? inventory.value.rows.find(({ name }) => name === 'wiki') : undefined;
   assert.ok(row);
   const nowMs = program.clock.now();
-  assert.match(
-    renderMachineDetails(addSummary(assessInventoryRow(row, nowMs)), false, nowMs).source,
-    /not restarted for this.*pct reboot 120/,
-  );
+  assert.match(renderMachineFacts(assessInventoryRow(row, nowMs), false, nowMs), /not restarted for this.*pct reboot 120/);
 
   program.config = JSON.stringify({ guests: { patch: { 120: 'wiki' } } });
   await program.calls(['updates', '--refresh']);

@@ -103,7 +103,7 @@ function toTable(machines: readonly { readonly name: string; readonly outcome: s
   return Object.fromEntries(machines.map(({ name, outcome }) => [name, outcome]));
 }
 
-const statusExitCodes: Partial<Record<RunOutcome, number>> = { finished: 0, incomplete: 6, paused: 4, interrupted: 4 };
+const statusExitCodes: Partial<Record<RunOutcome, number>> = { paused: 4, interrupted: 4 };
 
 /** Returns the outcomes of the machines, on which all views agree. */
 async function checkViews(
@@ -118,7 +118,9 @@ async function checkViews(
     assert.equal(view.outcome, outcome, `${title} says ${view.outcome} instead of ${outcome}\n${program.log}`);
     if ('machines' in view) assert.deepEqual([title, toTable(view.machines ?? [])], [title, toTable(shown)]);
   }
-  if (outcome in statusExitCodes) assert.equal((await program.calls(['status'])).exit, statusExitCodes[outcome]);
+  const { exit, out } = await program.calls(['status']);
+  const isAlarm = /^(\d+ machines? needs? attention|The update status is unknown|Some data is missing)/.test(out);
+  assert.equal(exit, statusExitCodes[outcome] ?? (isAlarm ? 6 : 0), out);
   // These claims can be judged at any time.
   for (const { name, fate, getHost } of machines) {
     const claim = toTable(shown)[name] ?? '';

@@ -6,6 +6,7 @@ import { auditor } from '../web/fake-proxmox-login.ts';
 import { getPageText } from '../web/page-text.ts';
 import { serveProgramPages } from '../web/program-pages.ts';
 import { createSiteWithFourProblems } from './four-problems.ts';
+import { readStoredSummary } from '../../src/web/status-api/schedule-summary.ts';
 
 const { program } = await createSiteWithFourProblems();
 const causes = ['sonarr.service is not running', 'toomanyrequests', 'mariadb.service is not running', '99 % full'];
@@ -59,16 +60,13 @@ test('the problems reach the headline, the filter, the rows and the pages of the
     [1, 1, 1, 1],
     text,
   );
-  assert.match(
-    text,
-    /4 open problems .* 4 machines need attention .* Needs attention 4 .* sonarr ct 200 on pve1 Needs repair .* Schedules/,
-  );
+  assert.match(text, /Action needed .* 4 machines need attention .* Needs attention 4 .* sonarr ct 200 on pve1 Needs repair .* Schedules/);
   assert.doesNotMatch(text, /Up to date/);
   assert.match((await page.get('/machines/guest/200')).body, /<summary>All details and steps<[^]*>proxroll rollback 200 --snapshot /);
-  assert.match(getPageText((await page.get('/machines/guest/200')).body), /^ Needs repair .*sonarr.service has failed/);
+  assert.match(getPageText((await page.get('/machines/guest/200')).body), /Overview Needs repair .*sonarr.service has failed/);
   for (const path of ['/', '/machines/guest/200']) {
     const restricted = getPageText((await page.get(path, 'eve@pve')).body);
-    assert.match(restricted, /sonarr needs repair/);
+    assert.match(restricted, /sonarr is down after its update/);
     assert.doesNotMatch(restricted, /up to date|sonarr.service|usb:backup|docker|4 open/i);
   }
 });
@@ -105,19 +103,22 @@ for (const [cause, config] of [
   ['a missing backup', 'backups: { newest: 2d }'],
   ['a refused start', 'timer: approved-plans'],
 ] as const)
-  test(`status fails once ${cause} has kept a schedule from patching, unless the cluster is on hold`, async () => {
+  test(`a schedule fails once ${cause} has kept a schedule from patching, unless the cluster is on hold`, async () => {
     const site = await NightlySite.create(
       { 110: buildContainer('wiki', { pending: [securityFix] }) },
       `guests.patch: { wiki: true }\n${config}`,
     );
     site.program.nextStartMs = Date.UTC(2026, 2, 6, 3);
-    const readExit = async (): Promise<number> => (await site.program.calls(['status'])).exit;
+    const countFailing = async (): Promise<number | undefined> => {
+      await site.program.calls(['web', 'summarize']);
+      return (await readStoredSummary(site.program.disk.open()))?.failingSchedules;
+    };
     await site.passNights();
-    const first = await readExit();
+    const first = await countFailing();
     await site.passNights(3);
-    assert.deepEqual([first, await readExit()], [0, 6]);
+    assert.deepEqual([first, await countFailing(), (await site.program.calls(['status'])).exit], [0, 1, 6]);
     assert.equal((await site.program.calls(['hold', '--cluster'])).exit, 0);
-    assert.equal(await readExit(), 0);
+    assert.equal(await countFailing(), 0);
   });
 
 test('status does not fail for a schedule that a hold has made stale, even after that hold', async () => {
@@ -126,6 +127,7 @@ test('status does not fail for a schedule that a hold has made stale, even after
   await site.program.calls(['hold', '--cluster']);
   await site.passNights(3);
   await site.program.calls(['unhold', '--cluster']);
+  await site.program.calls(['updates', '--refresh']);
   site.program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
   site.program.nextStartMs = Date.UTC(2026, 2, 6, 3);
   const { out, exit } = await site.program.calls(['status']);

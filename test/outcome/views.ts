@@ -26,7 +26,7 @@ export async function readViews(program: SimulatedProgram): Promise<Readonly<Rec
       'report --html': parseHtmlReport(await print('report --html')),
       metrics: parseMetrics(await print('metrics')),
       'metrics file': parseMetrics(program.metricsTexts.at(-1)?.text ?? ''),
-      'web report': parseHtmlReport((await page.get(`/runs/${status.run}`)).body),
+      'web report': parseHtmlReport((await page.get(`/runs/${status.run}/report`)).body),
       'web overview': parseOverview((await page.get('/')).body),
     };
   } finally {

@@ -37,7 +37,7 @@ export async function readWebViews({ disk }: SimulatedProgram): Promise<Views> {
       const { status, body } = await page.get(path);
       assert.equal(status, 200, path);
       views[`web UI ${path}`] = body;
-      for (const [, link = ''] of body.matchAll(/href="(\/(?:machines|packages)\/[^"?#]+)"/g)) paths.add(link);
+      for (const [, link = ''] of body.matchAll(/href="(\/(?:machines|packages|runs)\/[^"?#]+)"/g)) paths.add(link);
     }
     return views;
   } finally {

@@ -12,6 +12,9 @@ import { launchBrowser, logIn, openTab } from './browser.ts';
 import { buildSampleInventory } from './sample-inventory.ts';
 import { administrator, auditor, noAccess, type Acl } from './fake-proxmox-login.ts';
 import { cmd } from '../../src/model/text/rich-text.ts';
+import { SimulatedProgram } from '../cli/simulated-program.ts';
+import { buildContainer } from '../engine/records/nightly-site.ts';
+import { serveProgramPages } from './program-pages.ts';
 
 const skip = skipUnlessInstalled('chromium');
 let shared: Browser | undefined;
@@ -119,6 +122,7 @@ test('every view is accessible on a phone in dark mode and on a desktop', { skip
     await judge('/');
     await judge('/runs');
     await judge('/machines/guest/102');
+    await judge('/runs/20261122-0400-3fa9');
     await savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() - 48 * 3_600_000 }, [
       {
         check: 'quorum',
@@ -172,10 +176,10 @@ test('filters and sorts the table in place, and keeps the selection when the inv
   await writeInventory(page.store, buildSampleInventory(page.now()));
   await opened(page, async (tab) => {
     await tab.locator('.filters a', { hasText: 'Security' }).click();
-    await waitForRows(tab, 'db mail');
+    await waitForRows(tab, 'nas db mail');
     await tab.locator('thead a', { hasText: 'Machine' }).click();
     await tab.locator('[aria-sort=ascending]', { hasText: 'Machine' }).locator('a').click();
-    await waitForRows(tab, 'mail db');
+    await waitForRows(tab, 'nas mail db');
     await tab.getByRole('searchbox').pressSequentially('postgres');
     await waitForRows(tab, 'db');
     const inventory = buildSampleInventory(page.now());
@@ -188,16 +192,76 @@ test('filters and sorts the table in place, and keeps the selection when the inv
   });
 });
 
-test('shows the packages of a machine in a dialog', { skip }, async () => {
+test("a machine's page survives a reload, and Back returns to the filtered table", { skip }, async () => {
   const page = await startPageFixture(toJournalEntries(untilFinished));
   await writeInventory(page.store, buildSampleInventory(page.now()));
   await opened(page, async (tab) => {
+    await tab.getByRole('searchbox').fill('mail');
+    await waitForRows(tab, 'mail');
+    assert.deepEqual(await tab.locator('.filters a').allTextContents(), ['All 1', 'Security 1']);
     await tab.getByRole('link', { name: 'mail' }).click();
-    await waitForText(tab, 'dialog[open] tr', /^dovecot CVE-2026-2222/);
+    await tab.waitForURL('**/machines/guest/102');
+    await tab.reload();
+    await waitForText(tab, 'tr', /^dovecot CVE-2026-2222/);
     assert.deepEqual((await runAxe(tab)).violations, []);
-    await tab.keyboard.press('Escape');
-    await tab.locator('dialog').waitFor({ state: 'hidden' });
-    assert.equal(await tab.evaluate('document.activeElement.textContent'), 'mail');
+    await tab.goBack();
+    await waitForRows(tab, 'mail');
+  });
+});
+
+test("an open machine's page follows a change, and a refused form keeps what was typed", { skip }, async () => {
+  const page = await startPageFixture(toJournalEntries(untilFinished), { answer: () => ({ refused: 'that day has passed', advice: '' }) });
+  const inventory = buildSampleInventory(page.now());
+  await writeInventory(page.store, inventory);
+  await opened(page, async (tab) => {
+    await tab.goto(`${page.url}/machines/guest/102`);
+    await tab.getByText('Hold…').click();
+    await tab.getByLabel('Reason').fill('stocktaking');
+    await tab.getByLabel('Until').fill('2020-01-01');
+    await tab.getByRole('button', { name: 'Set the hold' }).click();
+    await waitForText(tab, '#toast', 'that day has passed');
+    const rows = inventory.rows.map((row) => (row.vmid === 102 ? { ...row, readError: 'it has gone quiet' } : row));
+    await writeInventory(page.store, { ...inventory, rows });
+    await waitForText(tab, '.note', 'It has gone quiet');
+    assert.deepEqual([await tab.getByLabel('Reason').inputValue(), await tab.getByLabel('Reason').isVisible()], ['stocktaking', true]);
+    assert.deepEqual(page.asked[0]?.wish, { wish: 'hold-machine', target: '102', reason: 'stocktaking', until: '2020-01-01' });
+  });
+});
+
+test("a dozen machines fit a laptop's screen, each on one line", { skip }, async () => {
+  const page = await startPageFixture([], { isServiceActive: false });
+  const inventory = buildSampleInventory(page.now());
+  const ordinary = inventory.rows.find(({ vmid }) => vmid === 102) ?? assert.fail();
+  const rows = Array.from({ length: 12 }, (_, index) => ({
+    ...ordinary,
+    vmid: 300 + index,
+    name: 'vaultwarden',
+    title: `ct ${300 + index} (vaultwarden)`,
+  }));
+  await writeInventory(page.store, { ...inventory, rows });
+  await opened(page, async (tab) => {
+    await tab.setViewportSize({ width: 1280, height: 800 });
+    const box = await tab.locator('.inventory tbody tr').nth(11).boundingBox();
+    assert.ok(box && box.y + box.height <= 800 && box.height < 42, JSON.stringify(box));
+  });
+});
+
+test('the confirmation of a start with 40 restarts keeps its button on the screen', { skip }, async () => {
+  const guests = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [200 + index, buildContainer(`container${index}`)]));
+  const world = {
+    nodes: { pve1: { newKernel: '6.17.4-2-pve' } },
+    storages: { zfs: { type: 'zfspool', content: 'images,rootdir' } },
+    guests,
+  } as const;
+  const program = await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'guests: { policy: { all: shutdown } }' });
+  await program.calls(['plan']);
+  await opened(await serveProgramPages(program), async (tab) => {
+    await tab.setViewportSize({ width: 1280, height: 720 });
+    await tab.getByText('Start now').click();
+    const box = await tab.getByRole('button', { name: 'Start the run' }).boundingBox();
+    assert.ok(box && box.y + box.height <= 720, JSON.stringify(box));
+    await tab.locator('.confirm[open]').getByText('Details', { exact: true }).click();
+    await tab.getByText(/Guest downtime: .*container/).waitFor();
   });
 });
 
@@ -218,8 +282,8 @@ test('searches the packages on a phone, opens one, and answers a CVE while the u
     assert.equal(tab.url(), `${page.url}/packages?q=sudo&show=security`);
     await judge();
     await tab.getByRole('link', { name: 'sudo' }).click();
-    await waitForText(tab, 'dialog[open] tr', /^db vm 101 on pve2/);
-    await tab.keyboard.press('Escape');
+    await waitForText(tab, 'article tr', /^db vm 101 on pve2/);
+    await tab.goBack();
     await tab.getByRole('searchbox').fill('cve-2026-4444');
     await waitForText(tab, '#cve-answer tr', /^mail .*linux-image.*Installed, restart needed/s);
     assert.equal(await tab.evaluate('document.activeElement.value'), 'cve-2026-4444');
@@ -303,7 +367,7 @@ test('shows an account with one pool only its own guests', { skip }, async () =>
     await waitForRows(tab, 'mail web');
     assert.deepEqual((await runAxe(tab)).violations, []);
     await tab.getByRole('link', { name: 'mail' }).click();
-    await waitForText(tab, 'dialog[open]', '2 pending: 1 security');
+    await waitForText(tab, 'article', '2 pending: 1 security');
     assert.doesNotMatch(await tab.content(), /pve\d|guest\/101|CVE-|dovecot|<svg role|FREE-TEXT/);
   });
 });

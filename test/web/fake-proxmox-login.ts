@@ -30,6 +30,7 @@ export const administrator: Granted = {
   ...auditor,
   'Sys.PowerMgmt': 1,
   'Sys.Modify': 1,
+  'Sys.Syslog': 1,
   'VM.PowerMgmt': 1,
   'VM.Migrate': 1,
   'VM.Snapshot': 1,

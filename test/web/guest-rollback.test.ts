@@ -62,7 +62,7 @@ test("shows a guest's history, and offers its rollback after the plan", async (c
   assert.match(getPageText(await read('auditor@pve')), /History .*2026-03-02 .*app 3 → 4 Failed/);
   assert.doesNotMatch(await read('neighbour@pve'), /app 3/);
   assert.deepEqual(listActions(await read('neighbour@pve')), []);
-  assert.deepEqual(listActions(await read('owner@pve')), ['dismiss', 'plan-rollback']);
+  assert.deepEqual(listActions(await read('owner@pve')), ['hold-machine', 'dismiss', 'plan-rollback']);
 
   const token = /name="token" value="(\w+)"/.exec(await read('owner@pve'))?.[1] ?? '';
   const press = async (fields: Record<string, string>): Promise<number> => (await page.press({ token, ...fields }, {}, 'owner@pve')).status;

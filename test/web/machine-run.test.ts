@@ -74,7 +74,7 @@ test("offers to plan a run on a machine's page, and then asks for confirmation a
     const token = /name="token" value="(\w+)"/.exec(await read(name))?.[1] ?? '';
     return (await page.press({ token, ...fields }, {}, name)).status;
   };
-  assert.deepEqual([listActions(await read('root@pam')), listActions(await read('auditor@pve'))], [['plan-machine'], []]);
+  assert.deepEqual([listActions(await read('root@pam')), listActions(await read('auditor@pve'))], [['plan-machine', 'hold-machine'], []]);
 
   assert.equal(await press('owner@pve', { wish: 'plan-machine', target: '300' }), 403);
   assert.equal(await press('owner@pve', { wish: 'plan-machine', target: '200' }), 200);
@@ -83,7 +83,7 @@ test("offers to plan a run on a machine's page, and then asks for confirmation a
       getPageText(await read(name)),
       new RegExp(`Start the run now\\?.* Guest downtime: ct 200 \\(web\\) .* Reason, recorded with plan ${digest}`),
     );
-  assert.deepEqual(listActions(await read('root@pam', 300)), ['plan-machine']);
+  assert.deepEqual(listActions(await read('root@pam', 300)), ['plan-machine', 'hold-machine']);
 
   assert.equal(await press('operator@pve', { wish: 'start', plan: digest }), 403);
   assert.equal(await press('owner@pve', { wish: 'start', plan: digest, reason: '<b>CHG-9</b>' }), 200);

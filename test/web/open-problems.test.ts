@@ -9,12 +9,17 @@ import { renderInventoryHeading, toDisplayedInventory } from '../../src/web/view
 import { renderProblemCards } from '../../src/web/views/inventory/open-problems.ts';
 import { toJournalEntries, untilReboot } from '../report/run-fixtures.ts';
 import { answering } from './page-fixture.ts';
+import { SimDisk } from '../../sim/runtime/store.ts';
+import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
 
 const problem: MachineProblem = { machine: 'nas', kind: 'damage', summary: '<db> is down', steps: [{ text: 'mend it' }], sinceMs: 0 };
-const inventory = toDisplayedInventory(
-  { inventory: knownValue({ refreshedAtMs: 0, rows: [], history: [] }), problems: knownValue([problem]) },
-  0,
-);
+const empty = await readWebUiStoredData(new SimDisk(new VirtualClock()).open());
+const inventory = toDisplayedInventory({
+  stored: { ...empty, inventory: knownValue({ refreshedAtMs: 0, rows: [], history: [] }), problems: knownValue([problem]) },
+  nowMs: 0,
+  serverStartedAtMs: 0,
+  isServiceActive: false,
+});
 
 test('a card shows the age, the cause and the first step, and folds the rest away', () => {
   assert.match(
@@ -34,7 +39,7 @@ test('the card of an excluded machine says that it is not watched, and does not 
 });
 
 test('the headline counts a problem that has no row', () => {
-  assert.match(renderInventoryHeading(inventory, 0, emptyHtml).source, /1 open problem[^]*1 machine needs attention/);
+  assert.match(renderInventoryHeading(inventory, 0, emptyHtml).source, /Action needed[^]*1 machine needs attention/);
 });
 
 test('open problems stand below the map of a working run', async (context) => {

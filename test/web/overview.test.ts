@@ -11,6 +11,7 @@ import { auditor } from './fake-proxmox-login.ts';
 import { answering, writeRun } from './page-fixture.ts';
 import { getPageText, listActions } from './page-text.ts';
 import { buildSampleInventory } from './sample-inventory.ts';
+import { summarizeSchedules, writeScheduleSummary } from '../../src/web/status-api/schedule-summary.ts';
 
 type Options = NonNullable<Parameters<typeof answering>[1]>;
 const sunday = Date.UTC(2026, 10, 29, 4);
@@ -18,8 +19,6 @@ const sunday = Date.UTC(2026, 10, 29, 4);
 async function open(context: TestContext, options: Options = {}, story: readonly TimedEvent[] = untilFinished) {
   const page = await answering(toJournalEntries(story), { isServiceActive: false, sinceMs: 2 * 24 * 3_600_000, ...options });
   context.after(() => page.close());
-  // The first request only starts to load the data that root reads.
-  await page.get('/');
   const getHtml = async (path = '/', name?: string) => {
     page.skip(1000);
     return (await page.get(path, name)).body;
@@ -29,7 +28,13 @@ async function open(context: TestContext, options: Options = {}, story: readonly
     getHtml,
     getText: async (path?: string, name?: string) => getPageText(await getHtml(path, name)),
     savePlan: () => savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() }, []),
-    saveInventory: (change = (inventory: Inventory) => inventory) => writeInventory(page.store, change(buildSampleInventory(page.now()))),
+    saveInventory: async (change = (inventory: Inventory) => inventory) => {
+      await writeScheduleSummary(
+        page.store,
+        summarizeSchedules([{ name: 'default', times: [], requiresApproval: false, nextRunAtMs: sunday }], [], false, page.now()),
+      );
+      await writeInventory(page.store, change(buildSampleInventory(page.now())));
+    },
   };
 }
 
@@ -45,11 +50,8 @@ test('summarizes the inventory, and marks the totals as lower bounds while a mac
     text,
     /Security updates 4\+ oldest: 3 days All updates 5\+ on 2 machines Restart needed 1\+ .* No current data 1 .* Out of support 1/,
   );
-  assert.match(text, /pve3 node Unknown Proxmox VE 9.1.2 unknown unknown unknown .* skipped FREE-TEXT about a hold/);
-  assert.match(
-    text,
-    /nas external machine Out of support it needs a newer release Debian GNU\/Linux 10 \(buster\) support ended 2024-06-30/,
-  );
+  assert.match(text, /pve3 node Unknown Proxmox VE 9.1.2 unknown unknown unknown .* skipped /);
+  assert.match(text, /nas external machine Out of support it needs a newer release Debian 10 0 0 no fixes for 876 days/);
   assert.match(await page.getHtml(), /aria-label="Nov 20: 3 open. Nov 24: 7 open, 1 machine unknown. The peak was 7."/);
 });
 
@@ -59,7 +61,7 @@ test('says that everything is up to date only while the data is current', async 
   assert.match(await page.getText(), /All 2 machines are up to date .* Security updates 0 /);
   page.skip(3 * 24 * 3_600_000);
   const text = await page.getText();
-  assert.match(text, /Unknown homelab, checked 3 days ago 2 machines have no current data .* Security updates unknown /);
+  assert.match(text, /Action needed homelab, checked 3 days ago 2 machines have no current data .* Security updates unknown /);
   assert.doesNotMatch(text, /up to date/i);
 });
 
@@ -87,7 +89,7 @@ test('filters, searches and sorts the table without JavaScript', async (context)
   await page.saveInventory();
   const cases = {
     '': 'nas pve3 db mail pve2 pve1 web test',
-    'show=security': 'db mail',
+    'show=security': 'nas db mail',
     'show=attention': 'nas',
     'show=restart': 'pve2',
     'show=unknown': 'pve3',
@@ -199,7 +201,10 @@ test('shows an account with one pool nothing that depends on other machines', as
   // An administrator's visit fills the caches that all accounts share.
   await page.getHtml();
   const texts = await readAll();
-  assert.match(texts[0] ?? '', /1 machine that you can see has updates waiting .* Security updates 1 oldest: 3 days All updates 2 /);
+  assert.match(
+    texts[0] ?? '',
+    /1 machine that you can see has updates, and none needs attention .* Security updates 1 oldest: 3 days All updates 2 /,
+  );
   assert.match(texts[3] ?? '', /A search for a CVE requires Sys.Audit/);
   assert.doesNotMatch(texts.join(), /homelab|sudo|pve\d|\bdb\b|nas|CVE-|dovecot|Open security updates|FREE-TEXT/);
   await page.saveInventory((inventory) => ({
@@ -219,8 +224,12 @@ const buttonCases: readonly (readonly [title: string, facts: Partial<WebUiRootOn
     { nextRunAtMs: sunday, requiresApproval: true, approved: { digest: computePlanDigest(plan) } },
     'start look withdraw hold',
   ],
-  ['only a node is on hold', { nextRunAtMs: sunday, holds: ['pve3 is on hold'] }, 'start look hold'],
-  ['the cluster is on hold', { nextRunAtMs: sunday, holds: ['the cluster is on hold'], isClusterOnHold: true }, 'start look unhold'],
+  [
+    'only a node is on hold',
+    { nextRunAtMs: sunday, holds: [{ node: 'pve3', state: 'active', text: 'pve3 is on hold' }] },
+    'start look hold',
+  ],
+  ['the cluster is on hold', { nextRunAtMs: sunday, holds: [{ state: 'active', text: 'the cluster is on hold' }] }, 'start look unhold'],
 ];
 for (const [title, facts, actions] of buttonCases)
   test(`offers only buttons that have an effect when ${title}`, async (context) => {
@@ -287,8 +296,11 @@ test('does not list its own node as down once it has booted again', async (conte
   assert.match(await beforeReboot.getText(), /Running .* Down now pve2 .* This page runs on pve2/);
 });
 
-test('links from a report back to the overview', async (context) => {
-  assert.match(await (await open(context)).getHtml('/runs/20261122-0400-3fa9'), /<a href="\/">&larr; Back to the overview/);
+test('links from a report back to its run', async (context) => {
+  assert.match(
+    await (await open(context)).getHtml('/runs/20261122-0400-3fa9/report'),
+    /<a href="\/runs\/20261122-0400-3fa9">&larr; Back to the run/,
+  );
 });
 
 test("puts a plan's warnings above each button that starts it", async (context) => {

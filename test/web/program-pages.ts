@@ -14,7 +14,5 @@ export async function serveProgramPages(program: SimulatedProgram, accounts: Acc
     sinceMs: program.clock.now() - Date.now(),
   });
   for (const [path, text] of program.disk.files) await page.store.write(path, text, 'passing');
-  // The first request only asks the root helper for the schedules.
-  await page.get('/');
   return page;
 }

@@ -10,6 +10,18 @@ const permissions = { nodes: new Map(), guests: new Map(), everyNode: ['Sys.Audi
 const anna = { name: 'anna@pam', permissions };
 const bob = { name: 'bob@pam', permissions };
 
+test('asks again soon after the root helper has failed, and never returns the facts of an earlier version', async () => {
+  const clock = new VirtualClock();
+  const answers: WebUiActionResult[] = [{ refused: 'busy', advice: '' }, { facts: { holds: [], nextRunAtMs: 1 } }];
+  const sendAction = () => new Promise<WebUiActionResult>((resolve) => answers.splice(0, 1).map(resolve));
+  const root = createRootHelperClient({ clock, sendAction });
+  const read = async (version: string) => (await clock.drive(root.getFacts('T', '', version, false)))?.nextRunAtMs;
+  assert.deepEqual([await read('1'), root.hasFailed], [undefined, true]);
+  await clock.pass(15_000);
+  assert.deepEqual([await read('1'), root.hasFailed], [1, false]);
+  assert.equal(await read('2'), undefined);
+});
+
 test('shows a running check to a second user, and its result to both', async () => {
   const clock = new VirtualClock();
   const ends: ((answer: WebUiActionResult) => void)[] = [];

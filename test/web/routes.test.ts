@@ -52,7 +52,7 @@ test('rejects an account without view permission, and shows a read-only account 
       assert.equal(closed.status, 403);
       assert.match(getPageText(closed.body), /guest@pve needs Sys.Audit on a node or VM.Audit on a guest/);
       const { body } = await get('/', 'viewer@pve');
-      assert.match(body, /Pause after pve2&rdquo;, viewer@pve needs Sys.PowerMgmt on \/nodes\/pve2; /);
+      assert.match(body, /Pause between machines&rdquo;, viewer@pve needs Sys.PowerMgmt on \/nodes\/pve2; /);
       assert.doesNotMatch(body, /id="do-/);
       assert.equal((await press({ wish: 'pause', run: '20261122-0400-3fa9' }, {}, 'viewer@pve')).status, 400);
       assert.deepEqual(asked, []);
@@ -167,7 +167,7 @@ test('shows the outage, urgency, cause and next step for each run state', async 
       {},
       /Action needed homelab, paused since .* pve2 has not rejoined the cluster 2 of 3 members present .* then: proxroll resume What to do Resume .* Down as of 04:25 pve2 \(down or not healthy yet\) Action needed Now/,
     ],
-    [running, {}, /Running homelab, .* 0 of 2 nodes done Pause after pve2 Cancel run.* Down now pve2 .* Action needed None/],
+    [running, {}, /Running homelab, .* 0 of 2 nodes done Pause between machines Cancel run.* Down now pve2 .* Action needed None/],
     [running, { isServiceActive: false }, /Interrupted homelab, .* The run was interrupted after 2026-11-22 04:03 .* Resume/],
     [toJournalEntries(untilFinished), {}, /Last run: 2 nodes patched in 6 min 43 s pve1: postfix.service has failed/],
     [[], {}, /The update status is unknown .* Check for updates/],
@@ -212,7 +212,7 @@ test('shows the steps and blockers of a plan, and which plan is approved', () =>
       assert.match(text, /A run cannot start: 1 check failed One vote is missing \[quorum\] 2 of 3 bring pve3 back.* Guest downtime None/);
       assert.match(
         text,
-        /Approve for Sun 04:00.* Approve this plan for Sun 04:00\? .* Approve the plan Check for updates Nodes, one at a time pve2 about 7 min 2 packages, 2 of them security Moves 3 guests/,
+        /Approve for Sun 04:00.* Approve this plan for Sun 04:00\? A failed check blocks this plan.* Approve the plan Withdraw the approval Check for updates Nodes, one at a time pve2 about 7 min 2 packages, 2 of them security Moves 3 guests/,
       );
       assert.doesNotMatch(text, /Start now/);
       assert.equal((await press({ wish: 'approve', plan: digest })).status, 200);
@@ -243,7 +243,7 @@ test('shows a pending request with its requester, and does not offer it again', 
       await get('/');
       skip(1000);
       const { body } = await get('/');
-      assert.match(getPageText(body), /The run will pause after pve2 \(requested by anna@pam\)/);
+      assert.match(getPageText(body), /The run will pause at its next safe point \(requested by anna@pam\)/);
       assert.doesNotMatch(body, /value="pause"/);
       assert.match(body, /value="cancel"/);
     },

@@ -15,7 +15,7 @@ const freeText = 'pve1 pve2 pve3, vm 101 (db), vm 102 (mail), ct 200 (web): FREE
 async function open(context: TestContext, entries: readonly JournalEntry[], acl: Acl, isServiceActive = true) {
   const accounts = { [user]: acl };
   const root = {
-    holds: [freeText],
+    holds: [{ state: 'active' as const, text: freeText }],
     requiresApproval: true,
     nextRunAtMs: Date.UTC(2026, 10, 29, 4),
     others: [{ name: 'pve3', address: '192.0.2.13' }],

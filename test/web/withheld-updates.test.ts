@@ -3,8 +3,7 @@ import { test } from 'node:test';
 import type { InventoryRow, PendingUpdate } from '../../src/model/inventory/inventory.ts';
 import { assessInventoryRow } from '../../src/model/inventory/status.ts';
 import { knownValue } from '../../src/model/query-result.ts';
-import { renderMachineDetails } from '../../src/web/views/inventory/machine-details.ts';
-import { addSummary } from '../model/inventory/rows.ts';
+import { renderMachineFacts } from './machine-page.ts';
 
 test('the page of a machine shows a rejected update with its CVEs and its escaped reason', () => {
   const update: PendingUpdate = {
@@ -26,5 +25,5 @@ test('the page of a machine shows a rejected update with its CVEs and its escape
   const row: InventoryRow = { kind: 'node', name: 'pve1', title: 'pve1', enrolled: true, cveFixes: [], reading };
   const assessed = assessInventoryRow(row, 0);
   assert.equal(assessed.status, 'updates');
-  assert.match(renderMachineDetails(addSummary(assessed), false, 0).source, /CVE-2026-1111.*rejected: &(lt|#60);b&(gt|#62);crashes/);
+  assert.match(renderMachineFacts(assessed, false, 0), /CVE-2026-1111[^]*rejected: &(lt|#60);b&(gt|#62);crashes/);
 });

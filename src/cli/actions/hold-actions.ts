@@ -32,6 +32,7 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { tryRead } from '../../stages/pve/discovery/try-read.ts';
 import { changeScheduleHolds } from '../../model/holds-and-freezes/schedule-hold.ts';
 import { readScheduleHolds, saveScheduleHolds } from '../../engine/schedules/schedule-holds.ts';
+import { releaseHold } from '../../model/inventory/expiry.ts';
 
 export function createHoldActions(
   runtime: Runtime,
@@ -72,23 +73,20 @@ export function createHoldActions(
   async function changeHold(node: string | undefined, change: HoldRequest | 'release'): Promise<void> {
     const hostShell = await findMachine(node);
     await writeHold(hostShell, node === undefined ? clusterHoldPath : nodeHoldPath, change);
-    if (hostShell.vmid !== undefined) await recordGuestHold(hostShell);
+    if (node !== undefined) await recordHold(hostShell);
   }
 
-  /** `status` takes the holds of guests from the inventory, and must not wait for its next refresh. */
-  async function recordGuestHold(guest: HoldMachine): Promise<void> {
-    const hold = summarizeActiveHold(await runQuery(guest, holdFilesQuery(guest.paths)), clock.now());
+  /** The views take the holds of machines from the inventory, and must not wait for its next refresh. A node's hold covers its guests. */
+  async function recordHold(machine: HoldMachine): Promise<void> {
+    const hold = summarizeActiveHold(await runQuery(machine, holdFilesQuery(machine.paths)), clock.now());
+    const node = machine.vmid === undefined ? machine.host.name : undefined;
     const update = (row: InventoryRow): InventoryRow => {
-      if (hold !== undefined) return { ...row, hold };
-      const { hold: earlier, skipReason: _reason, ...released } = row;
-      return earlier === undefined || earlier.node !== undefined ? row : released;
+      if (node === undefined ? row.vmid !== machine.vmid : row.node !== node) return row;
+      if (row.hold !== undefined && row.hold.node !== node) return hold === undefined || node !== undefined ? row : { ...row, hold };
+      if (hold !== undefined) return { ...row, hold: { ...hold, ...omitUndefined({ node }) } };
+      return row.hold === undefined ? row : releaseHold(row);
     };
-    await ignoreDiskFullError(
-      updateStoredInventory(runtime.ports, (stored) => ({
-        ...stored,
-        rows: stored.rows.map((row) => (row.vmid === guest.vmid ? update(row) : row)),
-      })),
-    );
+    await ignoreDiskFullError(updateStoredInventory(runtime.ports, (stored) => ({ ...stored, rows: stored.rows.map(update) })));
   }
 
   async function writeHold(hostShell: HoldMachine, path: HoldPath, change: HoldRequest | 'release'): Promise<void> {

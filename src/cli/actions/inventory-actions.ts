@@ -34,6 +34,7 @@ import { listExistingSaves } from '../../inventory/saves/list-saves.ts';
 import { reviewSaves } from '../../inventory/saves/review-saves.ts';
 import { upgradeEarlierBackups } from '../../upgrade/earlier-backups.ts';
 import { listPlannedMachines } from '../../model/plan/plan.ts';
+import { endExpiredDismissals, releaseExpiredHolds } from '../../model/inventory/expiry.ts';
 
 /** After a boot, the refresh that was missed has this long to catch up. */
 const bootGraceMs = 2 * 3_600_000;
@@ -118,12 +119,15 @@ export function createInventoryActions(
     if (stored.known && !isRecent(stored.value.refreshedAtMs, clock.now())) await reportExposure({ error: 'a run is still in progress' });
   };
   return {
-    readInventory: () => readInventory(store),
+    readInventory: async () => {
+      const stored = await readInventory(store);
+      return stored.known ? { ...stored, value: releaseExpiredHolds(stored.value, clock.now()) } : stored;
+    },
     readMachineRecords: () => readMachineRecords(store),
     omitDeletedCopies: (records) => omitDeletedCopies(records, runtime),
     listSaves: (vmid) => listExistingSaves(runtime, vmid),
     deleteSaves: (vmid, names) => deleteSaves(runtime, vmid, names, isServiceActive),
-    readOpenProblems: () => readOpenProblems(store),
+    readOpenProblems: async () => endExpiredDismissals(await readOpenProblems(store), clock.now()),
     reviewReceivers,
     acceptMachine: async (title) =>
       !(await isServiceActive()) &&

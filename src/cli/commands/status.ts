@@ -5,26 +5,27 @@ import { buildInventorySummaryJson } from '../../report/updates/json.ts';
 import { waitForServiceAfterReboot } from '../service/await-resume.ts';
 import { Exit, type ExitCode } from '../errors/exit-codes.ts';
 import { showRunProgressUntilEnd } from '../output/watch-run.ts';
-import { getFinishedRunExitCode } from '../output/run-outcome.ts';
 import { describeNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 import { readServiceActivity, reportServiceActivity } from '../service/service-activity.ts';
-import { findCurrentOrLatestRun, recheckPause } from '../unfinished-run.ts';
+import { findCurrentOrLatestRun, listUnfinished, recheckPause } from '../unfinished-run.ts';
 import { reportOrphanedDrain } from '../orphaned-drain.ts';
-import { getRunOutcome, markIfInterrupted, hasRunFailures, hasTurnFailed } from '../../engine/outcome/outcome.ts';
+import { getRunOutcome, markIfInterrupted, hasRunFailures, hasTurnFailed, isUnhealthyAtEnd } from '../../engine/outcome/outcome.ts';
 import { noRunOutput, runStatusOutput } from '../json/status.ts';
 import { isServiceStarting } from '../service/service-start.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
-import { needsOwner, type MachineProblem } from '../../model/records/open-problems.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { withCurrentResumeDate } from '../../engine/time-budget/time-left.ts';
 import { buildTimerOutlook } from '../../model/schedules/timer-outlook.ts';
-import { isScheduleFailing } from '../../model/schedules/failing-schedule.ts';
 import { isPlannedHold } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { markEndedDoubts } from '../../report/status/ended-doubts.ts';
 import { printShortStatus, printVerboseStatus } from '../output/status-text.ts';
 import { listSnapshotsLeftToOwner } from '../../model/copies/copy-text.ts';
 import { summarizeRun } from '../../notifications/plain/result.ts';
 import { summarizeSaves } from '../../model/copies/saves.ts';
+import { buildAttentionJson, decideAttention, type SiteAttention } from '../../report/status/attention.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+import { addSilentTimer } from '../service/timer-outlook.ts';
 
 export function addStatusCommand(program: Command, session: CliSession): void {
   program
@@ -52,15 +53,11 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const nextRun = await describeNextScheduledRun(session, () => Promise.resolve(schedules), false);
       const inventory = await actions.readInventory();
       const problems = await actions.readOpenProblems();
-      const timer = service.known ? buildTimerOutlook(schedules ?? [], problems, clock.now()) : undefined;
+      const timer = service.known
+        ? addSilentTimer(buildTimerOutlook(schedules ?? [], problems, clock.now()), nextRun, isServiceActive)
+        : undefined;
       const updates = buildInventorySummaryJson(inventory, clock.now(), problems, timer);
       const isStarting = isServiceActive && (await isServiceStarting(actions, newest));
-      const watched = problems.filter(needsOwner);
-      const isFailing =
-        (nextRun?.neverFires === true && !isServiceActive) ||
-        schedules?.some((schedule) => isScheduleFailing(schedule, watched, clock.now())) === true;
-      const getExitCode = (last?: RunState): ExitCode => (isFailing ? Exit.incomplete : getProblemExitCode(watched, last));
-      if (lostDrain === undefined) session.exit = getExitCode();
       const records = await actions.readMachineRecords();
       const saves = summarizeSaves(records);
       const optionalFields = omitUndefined({
@@ -77,8 +74,15 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.
       const state = current === undefined || isServiceActive ? current : markIfInterrupted({ ...current, cancelling: undefined }, false);
       const earlier = state?.phase === 'running' ? await actions.readEarlierRuns(state.run) : [];
+      const runs = [state ?? [], listUnfinished(await actions.readRuns()).filter(({ run }) => run !== state?.run)].flat();
+      const attention = decideAttention(
+        { runs, inventory: valueOrDefault(inventory, undefined), problems, timer, hasOrphanedDrain: lostDrain !== undefined },
+        clock.now(),
+      );
+      session.exit = chooseExitCode(attention, state);
       if (!json)
         (verbose ? printVerboseStatus : printShortStatus)(session, {
+          attention,
           inventory,
           problems,
           run: state && markEndedDoubts(state, problems),
@@ -94,33 +98,30 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           nextRun,
           leftSnapshots: listSnapshotsLeftToOwner(records),
           saves,
-          hasOnlyEndedFailures: newest !== undefined && hasRunFailures(newest) && getProblemExitCode(problems, newest) === Exit.ok,
+          hasOnlyEndedFailures: newest !== undefined && hasRunFailures(newest) && !hasOpenFailure(problems, newest),
         });
+      const site = { attention: buildAttentionJson(attention), holds, updates, ...optionalFields };
       if (state === undefined || (isStarting && isRunOver(state)))
-        return json ? session.printJson(noRunOutput, { phase: 'none', holds, updates, ...optionalFields }) : undefined;
+        return json ? session.printJson(noRunOutput, { phase: 'none', ...site }) : undefined;
       const isInterrupted = getRunOutcome(state) === 'interrupted';
       if (json)
         session.printJson(runStatusOutput, {
           ...buildRunStatusJson(state, clock.now(), earlier),
           ...(service.known ? { serviceActive: service.value } : {}),
-          holds,
-          updates,
-          ...optionalFields,
+          ...site,
         });
       if (isInterrupted && service.known) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');
-      session.exit = state.phase === 'paused' || isInterrupted || lostDrain !== undefined ? Exit.paused : getExitCode(state);
     });
 }
 
-/** Damage, overdue fixes and failing receivers always count. Any other failure counts while it is open and its run is the last one. */
-function getProblemExitCode(problems: readonly MachineProblem[], last: RunState | undefined): ExitCode {
-  if (problems.some(({ kind }) => ['damage', 'worse', 'overdue', 'receiver'].includes(kind))) return Exit.incomplete;
-  if (last === undefined) return Exit.ok;
-  const own = problems.filter(({ run }) => run === last.run);
-  if (own.some(({ kind }) => kind === 'failure')) return Exit.incomplete;
-  // A failed rollback opens no problem of its own if an older one holds its snapshot.
-  const isOpen = (last.guestRollback === undefined ? own : problems).some(({ machine }) =>
-    last.nodesDone.some((turn) => turn.machine === machine && hasTurnFailed(turn)),
-  );
-  return isOpen || !isRunOver(last) ? getFinishedRunExitCode(last) : Exit.ok;
+function chooseExitCode({ state, needsAttention }: SiteAttention, run: RunState | undefined): ExitCode {
+  if (run?.phase === 'paused' || state === 'paused' || state === 'interrupted' || state === 'drained') return Exit.paused;
+  return needsAttention ? Exit.incomplete : Exit.ok;
+}
+
+/** A failed rollback opens no problem of its own if an older one holds its snapshot. */
+function hasOpenFailure(problems: readonly MachineProblem[], last: RunState): boolean {
+  const hasFailed = ({ machine }: MachineProblem): boolean =>
+    isUnhealthyAtEnd(machine, last) || last.nodesDone.some((turn) => turn.machine === machine && hasTurnFailed(turn));
+  return !isRunOver(last) || problems.some((problem) => hasFailed(problem) || (problem.run === last.run && problem.kind === 'failure'));
 }

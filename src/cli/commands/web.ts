@@ -3,14 +3,16 @@ import type { WebUiStatus } from '../interfaces.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import { hasJsonOption } from '../options/options.ts';
 import { handleWebUiActionRequest } from '../actions/web-ui/page-actions.ts';
-import { readScheduleForecasts } from '../service/timer-outlook.ts';
+import { publishChange, saveWebUiSummary } from '../actions/web-ui/page-summary.ts';
 import type { CliSession } from '../session.ts';
 import { webUiOutput } from '../json/setup.ts';
-import { summarizeSchedules } from '../../web/status-api/schedule-summary.ts';
-import { findOrphanedDrain } from '../orphaned-drain.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
 
+/** These commands change what the web server cannot read itself: the holds, the approvals, the requests to a run, and the timer. */
+const changingCommands = ['apply', 'approve', 'cancel', 'dismiss', 'hold', 'pause', 'run', 'setup', 'undrain', 'unhold'];
+
 export function addWebUiCliCommand(program: Command, session: CliSession): void {
+  program.hook('postAction', (_program, command) => (changingCommands.includes(command.name()) ? publishChange(session) : undefined));
   const web = program
     .command('web')
     .description('watch and control runs in a browser')
@@ -51,13 +53,7 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
   web
     .command('summarize', { hidden: true })
     .description('save the state of the schedules for dashboards (used by proxroll-page-status.service)')
-    .action(async () => {
-      const actions = await session.connectWithoutSecrets();
-      const schedules = await readScheduleForecasts(actions);
-      const problems = await actions.readOpenProblems();
-      const hasOrphanedDrain = (await findOrphanedDrain(session, actions)) !== undefined;
-      await actions.saveScheduleSummary(summarizeSchedules(schedules, problems, hasOrphanedDrain, session.environment.clock.now()));
-    });
+    .action(async () => saveWebUiSummary(session, await session.connectWithoutSecrets()));
   web
     .command('act', { hidden: true })
     .description('perform an action requested in the web UI (used by proxroll-page-act@.service)')

@@ -48,6 +48,6 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCod
     means:
       'The run finished, but a node, guest, machine, network device or certificate failed, or something that the run changed was not responding at the end.',
     fix: '`proxroll status` shows what failed and why. The next run will try again.',
-    more: 'A scheduled run that is postponed after it has made its plan ends with this code too. `status` exits with this code until no machine needs repair; `proxroll updates --refresh` notices a repair. It also does while a schedule has been failing to patch, but not for a hold. `undrain` and `cancel` also exit with this code after releasing a drained node whose journal is lost. They print what is left for you to undo.',
+    more: 'A scheduled run that is postponed after it has made its plan ends with this code too. `status` exits with this code while a machine or a schedule needs attention, or its data is out of date; `proxroll updates --refresh` notices a repair. `undrain` and `cancel` also exit with this code after releasing a drained node whose journal is lost. They print what is left for you to undo.',
   },
 };

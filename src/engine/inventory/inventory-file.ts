@@ -34,11 +34,6 @@ export async function readInventory(store: StateStore): Promise<StoredInventory>
     : explainUnknown(rich`the update inventory is damaged (${inventory.why}); to rebuild it, ${refreshHint}`);
 }
 
-/** Returns a short text that changes with every refresh, so that a reader that polls need not parse the file each time. */
-export async function readInventoryChangeMarker(store: StateStore): Promise<string> {
-  return (await store.readPart(inventoryPath, 'beginning', 64)) ?? '';
-}
-
 /**
  * Replaces the stored inventory. A refresh must use `saveRefreshedInventory` instead, because another one may be running.
  *

@@ -121,7 +121,7 @@ function decideLevel(
   const work = describeManualWork(assessed, exposures, nowMs);
   if (work !== undefined) return { level: 'attention', reason: work };
   if (whyUnknown !== undefined && isCommandOnly !== true) return { level: 'unknown' };
-  if (status === 'up-to-date' && exposures.length === 0) return { level: 'ok' };
+  if (status === 'up-to-date' && exposures.length === 0 && row.hold === undefined) return { level: 'ok' };
   const reason = explainMissingRun(row, timer);
   return reason === undefined ? { level: 'routine' } : { level: 'attention', reason };
 }
@@ -150,7 +150,9 @@ function outlastsRuns(exposure: Exposure): boolean {
 }
 
 function explainMissingRun(row: InventoryRow, timer: TimerOutlook | undefined): string | undefined {
-  if (row.skipReason !== undefined) return row.hold === undefined ? 'the next run will skip it' : 'it is on hold';
+  // Only a hold without an end can be forgotten.
+  if (row.hold !== undefined) return row.hold.untilMs === undefined ? 'it is on hold' : undefined;
+  if (row.skipReason !== undefined) return 'the next run will skip it';
   if (isUnscheduled(row)) return 'no schedule patches it';
   const starts = timer?.starts.filter(({ schedule }) => row.schedules?.includes(schedule) ?? true);
   if (starts?.length === 0) return 'no run is scheduled';

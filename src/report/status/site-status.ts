@@ -2,8 +2,7 @@
 import type { StoredInventory } from '../../model/inventory/stored-inventory.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import { getRunOutcome } from '../../engine/outcome/outcome.ts';
-import { needsAttention, summarizeRows, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
-import { assessInventory } from '../../model/inventory/status.ts';
+import { needsAttention, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
 import { describePauseWaitCondition } from '../../model/run/pause.ts';
@@ -15,7 +14,8 @@ import type { Paragraph } from '../../model/notifications/paragraph.ts';
 import { formatParagraphs } from '../terminal/paragraphs.ts';
 import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { capitalizeSentence, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
-import { formatVerdict, judgeInventory, type SiteVerdict } from '../updates/verdict.ts';
+import { formatVerdict, type SiteVerdict } from '../updates/verdict.ts';
+import type { SiteAttention } from './attention.ts';
 import { formatPastTime } from './past-times.ts';
 import { formatProblemList } from './problem-list.ts';
 import { getShortName } from './problem-text.ts';
@@ -23,6 +23,7 @@ import { formatRunStatus, getRunStatusColour } from './status.ts';
 import { formatTemporaryChanges } from './temporary-changes.ts';
 
 export interface SiteStatus {
+  readonly attention: SiteAttention;
   readonly inventory: StoredInventory;
   readonly problems: readonly MachineProblem[];
   readonly timer: TimerOutlook | undefined;
@@ -53,12 +54,11 @@ const verdictColours: Readonly<Record<SiteVerdict['level'], TerminalColour>> = {
 };
 
 export function formatSiteStatus(site: SiteStatus, nowMs: number, options: TextOutputOptions): string {
-  const { inventory, problems, timer, run, pause, earlierRuns, notes } = site;
+  const { attention, problems, run, pause, earlierRuns, notes } = site;
   const wrap = (text: RichText): readonly string[] => wrapText(text, options.width);
-  const verdict = judgeInventory(inventory, problems, timer, nowMs);
   // The inventory is out of date while a run is unfinished.
   const activity = describeActivity(site);
-  const [colour, headline] = activity ?? [verdictColours[verdict.level], formatVerdict(verdict)];
+  const [colour, headline] = activity ?? [verdictColours[attention.level], formatVerdict(attention)];
   const isUnfinished = run !== undefined && !isRunOver(run);
   return [
     wrap(headline).map((line) => createColourizer(options.colour)(colour, line)),
@@ -66,9 +66,7 @@ export function formatSiteStatus(site: SiteStatus, nowMs: number, options: TextO
     pause.length === 0 ? [] : [formatParagraphs(pause, options)],
     isUnfinished && pause.length === 0 ? [formatRunStatus(run, nowMs, options, earlierRuns, problems).trimEnd()] : [],
     [
-      ...(activity === undefined
-        ? [...listInventoryNotes(site, verdict, nowMs).flatMap(wrap), ...formatLastRun(site, nowMs, options.width)]
-        : []),
+      ...(activity === undefined ? [...listInventoryNotes(site).flatMap(wrap), ...formatLastRun(site, nowMs, options.width)] : []),
       ...notes,
       ...wrap(rich`For ${problems.length === 0 ? 'the details' : 'all steps and ways back'}, run: ${cmd`proxroll status --verbose`}`),
     ],
@@ -92,9 +90,9 @@ function describeUnfinishedRun(run: RunState): string {
 }
 
 /** Names the machines that the verdict counts although they have no open problem. */
-function listInventoryNotes({ inventory, problems, timer }: SiteStatus, { unchecked }: SiteVerdict, nowMs: number): readonly RichText[] {
+function listInventoryNotes({ inventory, attention: { assessment, unchecked } }: SiteStatus): readonly RichText[] {
   if (!inventory.known) return [capitalizeSentence(inventory.explanation ?? inventory.why)];
-  const rows = summarizeRows(assessInventory(inventory.value, nowMs, problems).rows, timer, nowMs).filter(
+  const rows = (assessment?.rows ?? []).filter(
     ({ summary: { level }, problems: own = [] }) => own.length === 0 && (needsAttention(level) || level === 'unknown'),
   );
   const describe = ({ row, summary }: SummarizedRow): string => `${getShortName(row.title)} (${summary.reason ?? summary.label})`;

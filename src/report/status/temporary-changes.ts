@@ -147,7 +147,8 @@ export function listTemporaryChangeRecords(entries: readonly JournalEntry[], sta
       else records[openIndex] = record;
     } else if (before !== undefined) {
       const { byHand: _byHand, ...rest } = before;
-      const detail = event.type === 'change.made' ? 'by somebody else' : event.detail;
+      const isOwn = event.change.kind === 'ha-maintenance' && event.change.isWithdrawn === true;
+      const detail = event.type === 'change.made' ? (isOwn ? undefined : 'by somebody else') : event.detail;
       records[openIndex] = { ...rest, returnedAtMs: at, ...omitUndefined({ detail }) };
     }
   }

@@ -1,16 +1,13 @@
-/** Answers "is all well?" for the whole site. `status`, `updates`, the overview and the dashboards begin with this verdict. */
-import type { Inventory } from '../../model/inventory/inventory.ts';
+/** Answers "is all well?" for the machines and their schedules. `updates` begins with this verdict, and `decideAttention` adds the runs to it. */
 import {
   coverageLabels,
   coverages,
   needsAttention,
-  summarizeRows,
   type AttentionLevel,
   type SummarizedRow,
   getCoverage,
 } from '../../model/inventory/machine-summary.ts';
-import { assessInventory, isProblemOfRow, type AssessedRow } from '../../model/inventory/status.ts';
-import type { QueryResult } from '../../model/query-result.ts';
+import { isProblemOfRow, type AssessedRow } from '../../model/inventory/status.ts';
 import { needsNothing, needsOwner, worksAfterRollback, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { formatList, pluralize } from '../../model/text/format.ts';
@@ -20,6 +17,10 @@ import { formatScheduledStart } from '../terminal/time-format.ts';
 export interface SiteVerdict {
   readonly level: Exclude<AttentionLevel, 'unchecked'>;
   readonly headline: string;
+  /** The machines that need attention, including those without a row, such as a certificate. */
+  readonly machineCount: number;
+  /** Says whether the machines or their schedules need attention, if either does. */
+  readonly fault: 'problems' | 'not-patching' | undefined;
   /** It is missing if the state of the timer is unknown. */
   readonly nextRun: string | undefined;
   /** Counts the machines that the headline does not cover, if there are any. */
@@ -36,22 +37,15 @@ export interface SiteFacts {
   readonly isRestricted?: boolean;
 }
 
-export function judgeInventory(
-  inventory: QueryResult<Inventory>,
-  problems: readonly MachineProblem[],
-  timer: TimerOutlook | undefined,
-  nowMs: number,
-): SiteVerdict {
-  if (!inventory.known) return judgeSite({ rows: undefined, problems, timer }, nowMs);
-  const rows = summarizeRows(assessInventory(inventory.value, nowMs, problems).rows, timer, nowMs);
-  return judgeSite({ rows, problems, timer, guestListError: inventory.value.guestListError }, nowMs);
-}
-
 export function judgeSite(facts: SiteFacts, nowMs: number): SiteVerdict {
-  const [level, headline] = findFault(facts) ?? findGap(facts) ?? describeDismissals(facts) ?? describeSoundSite(facts);
+  const machineCount = countNeedingAttention(facts);
+  const [problem, scheduleFault] = [findProblem(facts, machineCount), findScheduleFault(facts)];
+  const [level, headline] = problem ?? scheduleFault ?? findGap(facts) ?? describeDismissals(facts) ?? describeSoundSite(facts);
   return {
     level,
     headline,
+    machineCount,
+    fault: problem === undefined ? scheduleFault && 'not-patching' : 'problems',
     nextRun: facts.timer && describeNextRun(facts.timer, nowMs),
     unchecked: describeUnchecked(selectRows(facts, 'unchecked')),
   };
@@ -64,19 +58,30 @@ export function formatVerdict({ headline, nextRun }: SiteVerdict): string {
 
 type Judgement = readonly [SiteVerdict['level'], headline: string];
 
-function findFault(facts: SiteFacts): Judgement | undefined {
-  const { rows = [], problems = [], timer } = facts;
-  // A certificate or a network device can have a problem, but has no row.
-  const others = problems.filter(
+/** A certificate or a network device can have a problem, but has no row. */
+function listProblemsWithoutRow({ rows = [], problems = [] }: SiteFacts): readonly MachineProblem[] {
+  return problems.filter(
     (problem) =>
       problem.kind !== 'receiver' && needsOwner(problem) && !needsNothing(problem) && !rows.some(({ row }) => isProblemOfRow(problem, row)),
   );
-  const count = rows.filter(({ summary }) => needsAttention(summary.level)).length + new Set(others.map(({ machine }) => machine)).size;
-  const isBroken = selectRows(facts, 'broken').length > 0 || others.some(({ kind }) => kind === 'damage' || kind === 'worse');
+}
+
+function countNeedingAttention(facts: SiteFacts): number {
+  const others = new Set(listProblemsWithoutRow(facts).map(({ machine }) => machine));
+  return (facts.rows ?? []).filter(({ summary }) => needsAttention(summary.level)).length + others.size;
+}
+
+function findProblem(facts: SiteFacts, count: number): Judgement | undefined {
+  const isBroken =
+    selectRows(facts, 'broken').length > 0 || listProblemsWithoutRow(facts).some(({ kind }) => kind === 'damage' || kind === 'worse');
   const unknown = selectRows(facts, 'unknown').length;
   const gap = unknown === 0 ? '' : `, and ${pluralize(unknown, 'other has', 'others have')} no current data`;
   if (count > 0) return [isBroken ? 'broken' : 'attention', `${countMachines(facts, count, 'needs', 'need')} attention${gap}`];
-  if (problems.some(({ kind }) => kind === 'receiver')) return ['attention', 'Notifications are not being delivered'];
+  const isUndelivered = facts.problems?.some((problem) => problem.kind === 'receiver' && needsOwner(problem)) === true;
+  return isUndelivered ? ['attention', 'Notifications are not being delivered'] : undefined;
+}
+
+function findScheduleFault({ timer }: SiteFacts): Judgement | undefined {
   if (timer === undefined) return undefined;
   if (timer.failingSchedules > 0) return ['attention', 'Scheduled patching has fallen behind'];
   return timer.starts.some(({ obstacle }) => obstacle === 'configuration') ? ['attention', 'A scheduled run cannot start'] : undefined;

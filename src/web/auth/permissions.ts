@@ -93,6 +93,11 @@ export function getClusterVisibility(permissions: AccountPermissions): AccountCl
   return seesNode || seesGuest ? 'partial' : 'none';
 }
 
+/** A log is another program's output from any node or guest, so it needs the privilege with which Proxmox VE shows the system log. */
+export function mayReadLogs(permissions: AccountPermissions): boolean {
+  return getClusterVisibility(permissions) === 'full' && permissions.everyNode.includes('Sys.Syslog');
+}
+
 /** Returns whether the account has lost the audit privilege on any node or guest that it could see before. */
 export function hasLostAuditPrivileges(before: AccountPermissions, now: AccountPermissions): boolean {
   return (
@@ -117,7 +122,7 @@ const manage: Requirement = { node: manageNode, guest: ['VM.Audit'], patchesGues
 const execute: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Migrate'], patchesGuests: true };
 /** Every rollback stops and starts its guest. `rollback-rights.ts` adds what its plan needs. */
 const rollBack: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Snapshot.Rollback'], patchesGuests: false };
-/** A dismissal changes what the administrators hear of a guest, and may free its snapshot. */
+/** A dismissal changes what the administrators hear of a guest, and may free its snapshot. A hold keeps its fixes away. */
 const dismiss: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Snapshot'], patchesGuests: false };
 
 const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
@@ -133,6 +138,8 @@ const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
   withdraw: manage,
   dismiss,
   'undo-dismissal': dismiss,
+  'hold-machine': dismiss,
+  'unhold-machine': dismiss,
   'plan-machine': execute,
   'plan-rollback': rollBack,
   rollback: rollBack,

@@ -44,10 +44,20 @@ export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope 
   };
 }
 
-/** Returns the scope of planning a run for one machine. Starting that run needs the scope of its plan, which may be wider. */
-export function getTargetPermissionScope(target: string): PermissionScope {
-  if (/^\d+$/.test(target)) return { nodes: [], guests: [Number(target)], patchedGuests: [] };
-  return target.startsWith('node:') ? { nodes: [target.slice('node:'.length)], guests: [], patchedGuests: [] } : 'cluster';
+interface KnownMachines {
+  readonly nodes: ReadonlyMap<string, unknown>;
+  readonly guests: ReadonlyMap<number, unknown>;
+}
+
+/**
+ * Returns the scope of an action on one machine. Starting a run for it needs the scope of its plan, which may be wider.
+ *
+ * Commands also take other spellings, such as `node:PVE1`, so a target that is not exactly a node or a guest may mean any machine.
+ */
+export function getTargetPermissionScope(target: string, { nodes, guests }: KnownMachines): PermissionScope {
+  if (/^\d+$/.test(target)) return guests.has(Number(target)) ? { nodes: [], guests: [Number(target)], patchedGuests: [] } : 'cluster';
+  const node = [...nodes.keys()].find((name) => target === `node:${name}`);
+  return node === undefined ? 'cluster' : { nodes: [node], guests: [], patchedGuests: [] };
 }
 
 /** Returns the scope of the run's plan plus any other guest that the run has touched, such as one that was moved to free capacity. */

@@ -3,7 +3,8 @@ import { isUnscheduled, type Inventory, type InventoryRow, type UpdateReading } 
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { mayAuditGuest, mayAuditNode, type AccountPermissions } from './permissions.ts';
-import type { MachineProblem } from '../../model/records/open-problems.ts';
+import type { WebAccount } from './login.ts';
+import type { MachineProblem, ProblemFacts } from '../../model/records/open-problems.ts';
 
 const hiddenReason = 'the reason is hidden from your account';
 
@@ -22,18 +23,18 @@ export function restrictInventory(inventory: QueryResult<Inventory>, permissions
   });
 }
 
-/** Keeps only the kind and the age of the problems that the account may see, because a cause can name any machine. */
+/** Keeps the problems that the account may see, with the facts that choose their wording. Their texts go, because they can name any machine. */
 export function restrictProblems(
   problems: readonly MachineProblem[],
   inventory: QueryResult<Inventory>,
-  permissions: AccountPermissions,
+  { name: accountName, permissions }: Pick<WebAccount, 'name' | 'permissions'>,
 ): readonly MachineProblem[] {
   const isNode = (name: string): boolean => inventory.known && inventory.value.rows.some((row) => row.kind === 'node' && row.name === name);
   return problems
     .filter(({ machine, vmid }) =>
       vmid === undefined ? isNode(machine) && mayAuditNode(permissions, machine) : mayAuditGuest(permissions, vmid),
     )
-    .map(({ machine, vmid, kind, sinceMs, isUnwatched, dismissal, facts }) => ({
+    .map(({ machine, vmid, kind, sinceMs, isUnwatched, isUnconfirmed, isOnlyHalfInstalled, dismissal, facts }) => ({
       machine,
       kind,
       sinceMs,
@@ -42,13 +43,27 @@ export function restrictProblems(
       ...omitUndefined({
         vmid,
         isUnwatched,
-        dismissal: dismissal && { atMs: dismissal.atMs, untilMs: dismissal.untilMs },
-        facts: dismissal && omitUndefined({ isChoice: facts?.isChoice, hasOtherCause: facts?.hasOtherCause }),
+        isUnconfirmed,
+        isOnlyHalfInstalled,
+        dismissal: dismissal?.by === accountName ? dismissal : dismissal && { atMs: dismissal.atMs, untilMs: dismissal.untilMs },
+        facts: facts && redactFacts(facts),
       }),
     }));
 }
 
-function mayAuditRow({ kind, name, vmid }: InventoryRow, permissions: AccountPermissions): boolean {
+function redactFacts(facts: ProblemFacts): ProblemFacts {
+  const { code, state, rollback, failedRollback, missingFix, setback, rebootObstacle } = facts;
+  const { isChoice, hasOtherCause, isObstacleGone, isSaved, isTakenBack, isUnchanged, isUnverified, wasFoundDown } = facts;
+  return omitUndefined({
+    ...{ code, state, rollback, failedRollback },
+    ...{ isChoice, hasOtherCause, isObstacleGone, isSaved, isTakenBack, isUnchanged, isUnverified, wasFoundDown },
+    missingFix: missingFix && { ...missingFix, steps: [] },
+    setback: setback && 'a further step has failed',
+    rebootObstacle: rebootObstacle && 'of a blocker',
+  });
+}
+
+export function mayAuditRow({ kind, name, vmid }: InventoryRow, permissions: AccountPermissions): boolean {
   if (kind === 'node') return mayAuditNode(permissions, name);
   return kind === 'guest' && vmid !== undefined && mayAuditGuest(permissions, vmid);
 }
@@ -68,6 +83,7 @@ function redactRow(row: InventoryRow, permissions: AccountPermissions): Inventor
       lastPatchedAtMs,
       drainedSinceMs,
       isStopped: row.isStopped,
+      hold: row.hold && { path: '', ...omitUndefined({ untilMs: row.hold.untilMs, node: row.hold.node && '' }) },
       exclusion: row.exclusion,
       worsening: row.worsening && { kernel: '', suspects: [], findings: [], holdsKernel: row.worsening.holdsKernel },
       reading: reading && redactReading(reading),

@@ -26,14 +26,14 @@ async function submit(form: HTMLFormElement): Promise<void> {
     const startsRun = form.id === 'do-start' || form.id === 'do-rollback';
     // Only the overview can show the run that is starting.
     if (response.ok && startsRun && !hasLiveSections) return location.assign('/');
-    // A side panel is not updated, so the plan is awaited on the machine's own page.
-    const machinePage = form.closest<HTMLElement>('dialog [data-page]')?.dataset['page'];
-    if (machinePage !== undefined && response.ok && !startsRun) return location.assign(machinePage);
-    form.closest('dialog')?.close();
     const sentences = [...answer.querySelectorAll('h1, h1 + p')].map(({ textContent }) => textContent.trim()).filter(Boolean);
     showToast(sentences.join('. '), response.ok ? 'success' : 'error');
-    form.closest('.confirm')?.removeAttribute('open');
-    // The run or its refusal appears above the machines, and a machine's panel may have been opened far down the table.
+    // A refused form stays open with what was typed, so that the user can correct it.
+    if (response.ok) {
+      form.reset();
+      form.closest('.confirm')?.removeAttribute('open');
+    }
+    // The run appears above the machines.
     if (response.ok && startsRun) scrollTo(0, 0);
     if (!hasLiveSections) await refreshPage();
   } catch {

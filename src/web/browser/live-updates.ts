@@ -6,6 +6,7 @@ import { showToast } from './toast.ts';
 /** If no event arrives for this long, the stream counts as disconnected, because a node that loses power does not close the connection. */
 const maxSilenceMs = 30_000;
 const reconnectDelayMs = 3000;
+const pollIntervalMs = 3000;
 
 let stream: EventSource | undefined;
 let lastEventAtMs = 0;
@@ -21,6 +22,16 @@ export function followLiveUpdates(): void {
     if (!document.hidden) connect();
   });
   setInterval(checkConnection, 1000);
+}
+
+/** Keeps a page without live sections current. */
+export function pollPage(): void {
+  lastEventAtMs = Date.now();
+  const poll = async () => {
+    if (!document.hidden) ((await refreshPage()) ? markOnline : markOffline)();
+    setTimeout(() => void poll(), pollIntervalMs);
+  };
+  setTimeout(() => void poll(), pollIntervalMs);
 }
 
 function connect(): void {

@@ -2,6 +2,8 @@
 import { getElement, mergeNode, parseMainElement } from './dom.ts';
 
 const loginPollIntervalMs = 5000;
+/** A node that loses power does not close the connection. */
+const responseTimeoutMs = 30_000;
 let latestRequest = 0;
 
 /**
@@ -13,9 +15,10 @@ let latestRequest = 0;
 export async function refreshPage(keep?: string): Promise<boolean> {
   const request = ++latestRequest;
   try {
-    const response = await fetch(location.href);
+    const response = await fetch(location.href, { signal: AbortSignal.timeout(responseTimeoutMs) });
     if (response.status === 401 || response.status === 403) location.reload();
-    if (!response.ok) return false;
+    // The page of a package is gone once its update is installed.
+    if (!response.ok && response.status !== 404) return false;
     const main = parseMainElement(await response.text());
     // A slow response must not overwrite the result of a later request.
     if (request === latestRequest) mergeNode(getElement('main'), main, keep);

@@ -37,7 +37,7 @@ export function filterTableInPlace(): void {
 }
 
 /** Returns the clicked link, unless the user wants to open it in another tab or window. */
-export function findClickedLink(event: MouseEvent, selector: string): HTMLAnchorElement | undefined {
+function findClickedLink(event: MouseEvent, selector: string): HTMLAnchorElement | undefined {
   if (event.ctrlKey || event.metaKey || event.shiftKey || !(event.target instanceof Element)) return undefined;
   return event.target.closest<HTMLAnchorElement>(selector) ?? undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Passes what only root can read to the status route, which never calls the root helper. `proxroll-page-status.timer` has this file written
- * every ten minutes while the web UI is on.
+ * Passes what only root can read to the status route, which never calls the root helper. While the web UI is on, each command that may
+ * change these facts writes the file, and so does `proxroll-page-status.timer` every ten minutes.
  */
 import { z } from 'zod';
 import { readJsonFile } from '../../engine/state-files/json-file.ts';
@@ -17,7 +17,9 @@ const summarySchema = z.object({
   startsMs: z.array(z.number()),
   failingSchedules: z.number(),
   hasOrphanedDrain: z.boolean(),
-  starts: timerOutlookSchema.shape.starts.optional(),
+  /** True while a request to cancel the unfinished run is pending. */
+  isCancelling: z.boolean().optional(),
+  starts: timerOutlookSchema.shape.starts,
 });
 
 export type ScheduleSummary = Readonly<z.infer<typeof summarySchema>>;
@@ -47,8 +49,16 @@ export function writeScheduleSummary(store: StateStore, summary: ScheduleSummary
   return store.write(path, JSON.stringify(summary), 'passing');
 }
 
-/** Returns `undefined` if the summary is missing, unreadable or out of date, as it is while the configuration is invalid. */
+/** Returns `undefined` if the summary is missing, unreadable or out of date. */
 export async function readScheduleSummary(store: StateStore, nowMs: number): Promise<ScheduleSummary | undefined> {
-  const summary = await readJsonFile(store, path, summarySchema).catch(ignoreFileError);
+  return omitOutdatedSummary(await readStoredSummary(store), nowMs);
+}
+
+export function readStoredSummary(store: StateStore): Promise<ScheduleSummary | undefined> {
+  return readJsonFile(store, path, summarySchema).catch(ignoreFileError);
+}
+
+/** Nothing renews the summary while the configuration is invalid. */
+export function omitOutdatedSummary(summary: ScheduleSummary | undefined, nowMs: number): ScheduleSummary | undefined {
   return summary !== undefined && Math.abs(nowMs - summary.atMs) <= maxAgeMs ? summary : undefined;
 }

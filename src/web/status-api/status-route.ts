@@ -2,22 +2,17 @@
  * Serves the status for dashboards, which is the only route that accepts a Proxmox VE API token. It has no access to the root helper, so a
  * token cannot reach it and a request starts no process.
  */
-import { markIfInterrupted } from '../../engine/outcome/outcome.ts';
-import type { RunState } from '../../engine/journal/run-state.ts';
 import type { Clock } from '../../ports/clock.ts';
-import type { StateStore } from '../../ports/store.ts';
 import { createCachingLoginVerifier } from '../auth/login-cache.ts';
 import { verifyApiToken, type LoginPorts } from '../auth/login.ts';
 import { getClusterVisibility } from '../auth/permissions.ts';
 import { buildJsonResponse, type WebUiRequest, type WebUiTextResponse } from '../http-messages.ts';
 import type { WebUiViewData } from '../page-data.ts';
-import { isRunActive } from '../views/runs/run.ts';
-import { readScheduleSummary } from './schedule-summary.ts';
-import { buildDashboardStatus, type DashboardFacts } from './status.ts';
+import { buildDashboardStatus } from './status.ts';
 import type { InventoryRow } from '../../model/inventory/inventory.ts';
 
 export function createDashboardStatusRoute(
-  ports: LoginPorts & { readonly store: StateStore; readonly clock: Clock },
+  ports: LoginPorts & { readonly clock: Clock },
   getViewData: () => Promise<WebUiViewData>,
 ): (request: WebUiRequest) => Promise<WebUiTextResponse> {
   const listRows = async (): Promise<readonly InventoryRow[]> => {
@@ -43,30 +38,11 @@ export function createDashboardStatusRoute(
     const data = await getViewData();
     const { auditableRows = { ids: new Set<string>(), isRestricted: true } } = login.account;
     // Bad news has the status 200 too, because dashboards hide the values of any other response.
-    return buildJsonResponse(200, buildDashboardStatus(await readFacts(ports.store, data), auditableRows, data.nowMs));
+    return buildJsonResponse(200, buildDashboardStatus(data, auditableRows));
   };
 }
 
 /** Home Assistant ignores the HTTP status, and would show a missing `needsAttention` as "OK". */
 function buildErrorResponse(status: number, error: string, headers: Readonly<Record<string, string>> = {}): WebUiTextResponse {
   return buildJsonResponse(status, { error, needsAttention: true }, headers);
-}
-
-async function readFacts(store: StateStore, data: WebUiViewData): Promise<DashboardFacts> {
-  const { inventory, problems } = data.stored;
-  return {
-    runs: listCurrentRuns(data),
-    inventory: inventory.known ? inventory.value : undefined,
-    problems: problems.known ? problems.value : undefined,
-    schedules: await readScheduleSummary(store, data.nowMs),
-  };
-}
-
-function listCurrentRuns(data: WebUiViewData): readonly RunState[] | undefined {
-  const { run, damaged, otherUnfinishedRuns } = data.stored;
-  if (damaged !== undefined || otherUnfinishedRuns === undefined) return undefined;
-  // Nothing acts on a request to cancel while the service is inactive.
-  return [...(run === undefined ? [] : [run.state]), ...otherUnfinishedRuns].map((state) =>
-    data.isServiceActive ? state : markIfInterrupted({ ...state, cancelling: undefined }, isRunActive(state, data)),
-  );
 }

@@ -2,12 +2,9 @@
 import { z } from 'zod';
 import { runOutcomes } from '../../model/run/outcome.ts';
 import { attentionLevels, coverages, exposureKinds } from '../../model/inventory/machine-summary.ts';
+import { siteStates } from '../../report/status/attention.ts';
 
 export const dashboardStatusPath = '/api/status';
-
-export const statesNeedingAttention = ['paused', 'interrupted', 'drained', 'problems', 'not-patching', 'stale'] as const;
-export const dashboardStates = [...statesNeedingAttention, 'running', 'waiting', 'partly-unknown', 'ok'] as const;
-export type DashboardState = (typeof dashboardStates)[number];
 
 const count = (description: string) => z.int().nonnegative().optional().describe(description);
 const time = (description: string) => z.string().optional().describe(`${description} The format is ISO 8601, in UTC.`);
@@ -35,9 +32,12 @@ export type DashboardRow = Readonly<z.infer<typeof rowSchema>>;
 
 export const dashboardStatusSchema = z
   .object({
-    needsAttention: z.boolean().describe('True if a person should run `proxroll status`. Pending updates alone do not set it.'),
-    state: z.enum(dashboardStates).describe('The first of these states that applies.'),
+    needsAttention: z
+      .boolean()
+      .describe('True if a person should run `proxroll status`. Updates that a scheduled run will install do not set it.'),
+    state: z.enum(siteStates).describe('The first of these states that applies.'),
     verdict: z.string().describe('Whether all is well, in one sentence.'),
+    machinesNeedingAttention: count('The machines that need a person, as the verdict counts them.'),
     openProblems: count('The open problems of the machines that proxroll watches.'),
     failingSchedules: count('The schedules that have been failing to patch.'),
     machines: count('The machines that are selected for patching, and that the token may audit. The following counts cover only these.'),

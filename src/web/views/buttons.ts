@@ -2,7 +2,8 @@
 import { maxRunReasonLength } from '../../model/run/audit.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { formatMissingPrivileges, type MissingPrivileges } from '../auth/permissions.ts';
+import { getTargetPermissionScope } from '../auth/scope.ts';
+import { findMissingPrivileges, formatMissingPrivileges, type MissingPrivileges } from '../auth/permissions.ts';
 import type { WebAccount } from '../auth/login.ts';
 import type { WebUiAction } from '../page-actions.ts';
 
@@ -23,6 +24,8 @@ export interface Button {
   readonly confirmation?: {
     readonly question: string;
     readonly consequences: readonly string[];
+    /** Long lists, which are folded away so that the button stays on the screen. */
+    readonly details?: readonly string[];
     readonly label: string;
     readonly isDestructive?: true;
     /** Further fields that the user may fill in. */
@@ -31,6 +34,12 @@ export interface Button {
 }
 
 export const checkForUpdatesButton: Button = { action: 'look', label: 'Check for updates' };
+
+/** Returns the user with the privileges that count for the actions on one machine. */
+export function scopeToTarget(account: WebUiUser, target: string): WebUiUser {
+  const { permissions } = account;
+  return { ...account, findMissing: (action) => findMissingPrivileges(permissions, action, getTargetPermissionScope(target, permissions)) };
+}
 
 export function createCancelButton({ run, phase, manualNode }: RunState): Button {
   const when = phase === 'running' ? 'The run ends at the next safe point. ' : '';
@@ -70,9 +79,17 @@ function renderButton({ action, label, fields = {}, isPrimary, confirmation }: B
   // The element's id includes the form's field values. If a live update changes the plan or the pause, the id changes too, which closes an
   // open confirmation.
   return markup`<details class="confirm" id="${['confirm', action, ...Object.values(fields)].join('-')}"><summary class="${style}"><span>${label}&hellip;</span><span>Go back</span></summary>
-    <div><b>${confirmation.question}</b>${confirmation.consequences.map((text) => markup`<p>${text}</p>`)}
+    <div><b>${confirmation.question}</b>${confirmation.consequences.map((text) => markup`<p>${text}</p>`)}${renderDetails(confirmation.details)}
     ${renderActionForm(viewer, action, confirmation.label, markup`${hidden}${confirmation.inputs ?? renderReasonField(fields['plan'])}`, confirmation.isDestructive ? 'danger' : 'primary')}</div></details>`;
 }
+
+function renderDetails(details: readonly string[] = []): SafeHtml {
+  if (details.length === 0) return emptyHtml;
+  return markup`<details class="fold"><summary>Details</summary><div tabindex="0">${details.map((text) => markup`<p>${text}</p>`)}</div></details>`;
+}
+
+export const reasonAndEndFields = markup`<label class="reason">Reason<input type="text" name="reason" maxlength="${maxRunReasonLength}" placeholder="Optional" autocomplete="off"></label>
+  <label class="reason">Until the start of this day (optional)<input type="date" name="until"></label>`;
 
 /** Every action that names a plan starts or approves it, and records a reason. */
 function renderReasonField(digest: string | undefined): SafeHtml {

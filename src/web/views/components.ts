@@ -2,13 +2,13 @@
 import { manualPagePath } from '../../model/network/address.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import { toSentenceCase } from './sentence-case.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'live' | 'neutral';
 
 export function renderBadge(tone: Tone, label: string): SafeHtml {
-  return markup`<span class="badge ${tone}">${capitalizeSentence(label)}</span>`;
+  return markup`<span class="badge ${tone}">${toSentenceCase(label)}</span>`;
 }
 
 interface Heading {
@@ -54,9 +54,9 @@ export function renderSmall(text: RichText | undefined): SafeHtml {
 
 export function renderNote(tone: Tone, title: string, ...paragraphs: readonly (string | SafeHtml | undefined)[]): SafeHtml {
   const texts = paragraphs.flatMap((text) =>
-    text === undefined || text === '' ? [] : markup`<p>${typeof text === 'string' ? capitalizeSentence(text) : text}</p>`,
+    text === undefined || text === '' ? [] : markup`<p>${typeof text === 'string' ? toSentenceCase(text) : text}</p>`,
   );
-  return markup`<div class="note ${tone}"><b>${capitalizeSentence(title)}</b>${texts}</div>`;
+  return markup`<div class="note ${tone}"><b>${toSentenceCase(title)}</b>${texts}</div>`;
 }
 
 /** Formats a duration in its largest unit, such as `5 minutes` or `3 days`. */
@@ -69,6 +69,10 @@ export function formatRoughDuration(ms: number): string {
 export function formatAge(atMs: number, nowMs: number): string {
   if (Math.abs(nowMs - atMs) < 60_000) return 'just now';
   return atMs > nowMs ? `in ${formatRoughDuration(atMs - nowMs)}` : `${formatRoughDuration(nowMs - atMs)} ago`;
+}
+
+export function renderBackLink(path: string, label: string): SafeHtml {
+  return markup`<p class="back"><a href="${path}">&larr; ${label}</a></p>`;
 }
 
 export function renderManualLink(anchor: string): SafeHtml {

@@ -37,7 +37,7 @@ export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser, inven
     <div>${renderOpenProblems(data)}${renderStartNotices(data)}${renderRecentRunResult(data)}${renderOutdatedNotice(data, inventory)}</div>`;
   const outlook = markup`${renderInventoryTiles(inventory, data.nowMs)}
     <div class="panels">${renderNextRunCard(data, viewer)}${inventory.known ? renderSecurityChart(inventory.value.history, data.nowMs) : emptyHtml}</div>
-    ${renderScheduleList(data)}`;
+    ${renderScheduleList(data, viewer)}`;
   return { ...emptyHomeSections, now, outlook };
 }
 

@@ -11,6 +11,8 @@ export interface PageLayoutOptions {
   readonly currentPath?: string;
   /** If this is set, the browser reloads the page periodically, for example until the user has logged in. */
   readonly autoReload?: boolean;
+  /** If this is set, the browser keeps the content current. */
+  readonly follows?: boolean;
 }
 
 const navigationLinks = [
@@ -23,7 +25,7 @@ const navigationLinks = [
 const logo = markup`<svg viewBox="0 0 20 20" aria-hidden="true"><rect y="7" width="5" height="13" rx="1.5"/><rect x="7.5" width="5" height="13" rx="1.5" opacity=".5"/><rect x="15" y="7" width="5" height="13" rx="1.5"/></svg>`;
 
 export function renderPageLayout(
-  { title, accountName, currentPath, banner, autoReload = false }: PageLayoutOptions,
+  { title, accountName, currentPath, banner, autoReload = false, follows = false }: PageLayoutOptions,
   content: SafeHtml,
 ): string {
   const links = navigationLinks.map(
@@ -43,8 +45,7 @@ export function renderPageLayout(
         <header>${banner === undefined ? emptyHtml : markup`<p class="banner">${banner}</p>`}
           <nav><div class="brand">${logo}<span>proxroll</span></div>${accountName === undefined ? emptyHtml : markup`${links}<a href="${manualPagePath}" target="_blank">Manual</a><span class="account">${accountName}</span>`}</nav>
         </header>
-        <main${currentPath === '/' ? emptyHtml : markup` class="narrow"`}${autoReload ? markup` data-awaits-login` : emptyHtml}>${content}</main>
-        <dialog id="details" aria-label="Details"><form method="dialog"><button>Close</button></form><div id="details-content"></div></dialog>
+        <main${currentPath === '/' ? emptyHtml : markup` class="narrow"`}${autoReload ? markup` data-awaits-login` : emptyHtml}${follows ? markup` data-follows` : emptyHtml}>${content}</main>
         <p id="toast" role="status"></p>
         <p id="offline-time" aria-hidden="true"></p>
       </body>

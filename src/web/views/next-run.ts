@@ -2,16 +2,17 @@
 import { getPlanPagePath } from '../../model/network/address.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import { toSentenceCase } from './sentence-case.ts';
 import type { WebUiViewData } from '../page-data.ts';
 import { renderButtons, type Button, type WebUiUser } from './buttons.ts';
 import { formatAge, renderBadge } from './components.ts';
 import { renderLastRunLine } from './runs/last-run.ts';
-import { createApprovalButton, createHoldButton, createStartButton, describeLatestPlan, isPlanOutdated } from './plan/plan-buttons.ts';
+import { createApprovalButton, createStartButton, createWithdrawButton, describeLatestPlan, isPlanOutdated } from './plan/plan-buttons.ts';
 import { groupBlockingFindings, groupWarnings } from './plan/plan.ts';
 import { isCheckRunning, isRunStarting } from './start-notices.ts';
 import { findNextSchedule } from '../schedule-facts.ts';
 import { formatScheduledStart } from '../../report/terminal/time-format.ts';
+import { createHoldButton, renderHolds } from './holds.ts';
 
 const maxListedHolds = 4;
 
@@ -19,7 +20,7 @@ export function renderNextRunCard(data: WebUiViewData, viewer: WebUiUser): SafeH
   const holds = data.rootFacts?.holds ?? [];
   return markup`<div class="card next-run"><h2>Next run</h2>
     ${renderSchedule(data)}${renderPlanLine(data)}
-    <div>${holds.slice(0, maxListedHolds).map((text) => markup`<small>${capitalizeSentence(text)}</small>`)}${
+    <div>${renderHolds(holds.slice(0, maxListedHolds))}${
       holds.length > maxListedHolds ? markup`<small>And ${holds.length - maxListedHolds} more holds.</small>` : emptyHtml
     }</div>
     <div>${renderButtons(viewer, ...chooseNextRunButtons(data).others, createHoldButton(data))}</div>
@@ -35,8 +36,8 @@ export function chooseNextRunButtons(data: WebUiViewData): { readonly main?: But
   const [start, approval] = [planned && createStartButton(planned, data), planned && createApprovalButton(planned, data)];
   const plan = createPlanButton(data);
   const needsPlan = planned === undefined || isPlanOutdated(planned.plan, data.nowMs);
-  const main = approval?.action === 'approve' ? approval : (start ?? (needsPlan ? plan : undefined));
-  const others = [start, approval, plan].flatMap((button) =>
+  const main = approval ?? start ?? (needsPlan ? plan : undefined);
+  const others = [start, approval, createWithdrawButton(data), plan].flatMap((button) =>
     button === undefined || button === main ? [] : { ...button, isPrimary: false },
   );
   return main === undefined ? { others } : { main: { ...main, isPrimary: true }, others };
@@ -61,21 +62,23 @@ function createPlanButton(data: WebUiViewData): Button | undefined {
   return { action: 'look', label: planned === undefined ? 'Plan this run' : 'Plan again', fields: { schedule } };
 }
 
-function renderSchedule({ rootFacts, nowMs }: WebUiViewData): SafeHtml {
+function renderSchedule(data: WebUiViewData): SafeHtml {
+  const { rootFacts, hasHelperFailed, stored, nowMs } = data;
+  if (hasHelperFailed === true)
+    return markup`<p class="when">Unknown</p><small>The schedule cannot be read, and this page keeps trying. For the reason, run <code>proxroll status</code></small>`;
   if (rootFacts === undefined) return markup`<p class="when soft">Loading&hellip;</p>`;
-  const { isClusterOnHold, isNextRunOnHold, schedules } = rootFacts;
+  const { isNextRunOnHold, schedules } = rootFacts;
   const first = findNextSchedule(schedules);
   const { nextRunAtMs, requiresApproval, approved } = first ?? rootFacts;
   if (nextRunAtMs === undefined)
     return markup`<p class="when">Not scheduled</p><small>To turn the timer on, run <code>proxroll setup</code></small>`;
   const when = formatScheduledStart(nextRunAtMs, nowMs);
-  const approval = approved !== undefined ? renderBadge('good', 'approved') : renderBadge('warn', 'needs approval');
-  const badge =
-    isClusterOnHold === true || isNextRunOnHold === true
-      ? renderBadge('warn', 'on hold')
-      : requiresApproval === true
-        ? approval
-        : emptyHtml;
+  const isCurrent = approved?.digest === (stored.planned ?? approved)?.digest;
+  const approval =
+    approved === undefined
+      ? renderBadge('warn', 'needs approval')
+      : renderBadge(isCurrent ? 'good' : 'warn', isCurrent ? 'approved' : 'earlier plan approved');
+  const badge = isNextRunOnHold === true ? renderBadge('warn', 'on hold') : requiresApproval === true ? approval : emptyHtml;
   return markup`<p class="when">${when} <span class="soft">${formatAge(nextRunAtMs, nowMs)}${first === undefined ? '' : `, schedule ${first.name}`}</span> ${badge}</p>`;
 }
 
@@ -83,6 +86,6 @@ function renderPlanLine({ stored, nowMs }: WebUiViewData): SafeHtml {
   const { planned, schedule } = stored;
   if (planned === undefined && schedule !== undefined) return markup`<p>Plan this run to see what it would do, or to start it now.</p>`;
   if (planned === undefined) return markup`<p>Check for updates to see what a run would do, or to start one now.</p>`;
-  return markup`<p>${capitalizeSentence(describeLatestPlan(planned, stored).summary)}. <a href="${getPlanPagePath(schedule)}">View the plan</a></p>
+  return markup`<p>${toSentenceCase(describeLatestPlan(planned, stored).summary)}. <a href="${getPlanPagePath(schedule)}">View the plan</a></p>
     ${isPlanOutdated(planned.plan, nowMs) ? markup`<small>This plan was made ${formatAge(planned.plan.takenAtMs, nowMs)}. ${schedule === undefined ? 'Check for updates' : 'Plan again'} before you start a run.</small>` : emptyHtml}`;
 }

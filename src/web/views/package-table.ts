@@ -3,6 +3,7 @@ import type { PendingUpdate, UpdateClass } from '../../model/inventory/inventory
 import { formatWithholding } from '../../model/rejected-versions/rejection-text.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { formatRoughDuration, renderBadge, renderSmall, type Tone } from './components.ts';
+import type { WaitingMachine } from '../../model/inventory/by-package.ts';
 
 /** A kernel update can name hundreds of CVEs, so longer lists are collapsed. */
 const maxUnfoldedCves = 4;
@@ -24,8 +25,14 @@ export function renderUpdateClass(updateClass: UpdateClass, firstSeenAtMs: numbe
   return markup`${renderBadge(classTones[updateClass], updateClass)} ${renderSmall(age)}`;
 }
 
+/** Renders the version for which a machine waits, and why no run installs it, if that is so. */
+export function renderAwaitedVersion({ update, keptBackFix }: WaitingMachine): SafeHtml {
+  if (update !== undefined) return markup`${renderVersionChange(update)}${renderLeftOutReason(update)}`;
+  return markup`${keptBackFix === undefined ? emptyHtml : renderVersionChange(keptBackFix)}<small class="warn">kept back by apt</small>`;
+}
+
 /** Says why no run installs the update, if that is so. */
-export function renderLeftOutReason({ withheld, skippedByConfig }: PendingUpdate): SafeHtml {
+function renderLeftOutReason({ withheld, skippedByConfig }: PendingUpdate): SafeHtml {
   const reason = withheld === undefined ? skippedByConfig && 'left out by the upgrade setting' : formatWithholding(withheld);
   return reason === undefined ? emptyHtml : markup`<small class="warn">${reason}</small>`;
 }

@@ -27,7 +27,7 @@ import { renderButtons, createCancelButton, type WebUiUser } from './buttons.ts'
 import { emptyHomeSections, type HomePageSections } from './live-sections.ts';
 import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory/inventory-summary.ts';
 import { createApproveButton, createStartButton } from './plan/plan-buttons.ts';
-import { isRunActive } from './runs/run.ts';
+import { isBeingCancelled, isRunActive } from './runs/run.ts';
 import { renderStartNotices } from './start-notices.ts';
 import { findDrainedNode, isPausedForMaintenance, type DrainedNode } from '../../engine/journal/drained-node.ts';
 import { formatUndrainCommand } from '../../report/status/drain-status.ts';
@@ -42,9 +42,11 @@ export function renderRestrictedHomeSections(data: WebUiViewData, viewer: WebUiU
     return { ...emptyHomeSections, now: markup`<h1>The journal of the last run is damaged</h1>${notice}` };
   const state = findUnfinishedDisplayedRun(data.stored)?.state;
   if (state === undefined) {
-    const now = markup`${renderInventoryHeading(inventory, data.nowMs, emptyHtml)}${renderRestrictedOpenProblems(data, viewer.permissions)}${renderStartNotices(data)}`;
+    const now = markup`${renderInventoryHeading(inventory, data.nowMs, emptyHtml)}${renderRestrictedOpenProblems(data, viewer)}${renderStartNotices(data)}`;
     return { ...emptyHomeSections, now, outlook: markup`${renderInventoryTiles(inventory, data.nowMs)}${notice}` };
   }
+  if (isBeingCancelled(state, data))
+    return { ...emptyHomeSections, now: markup`<h1>The run is being cancelled</h1>${renderRunTimes(state)}${notice}` };
   const isInterrupted = state.phase === 'running' && !isRunActive(state, data);
   const drained = findDrainedNode(state);
   return {
@@ -54,7 +56,7 @@ export function renderRestrictedHomeSections(data: WebUiViewData, viewer: WebUiU
         ? markup`<h1>${describeRunPhase(markIfInterrupted(state, !isInterrupted))}</h1>
       ${renderRunTimes(state)}${notice}${renderRunButtons(state, isInterrupted, viewer)}`
         : renderRestrictedDrainedNode(drained, viewer.permissions),
-    machines: markup`${renderRestrictedOpenProblems(data, viewer.permissions)}${renderRunMachines(state, viewer.permissions)}`,
+    machines: markup`${renderRestrictedOpenProblems(data, viewer)}${renderRunMachines(state, viewer.permissions)}`,
   };
 }
 
@@ -123,7 +125,7 @@ function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: WebUi
 
 function renderPlanButtons(planned: DisplayedPlan, data: WebUiViewData, viewer: WebUiUser, mayNeedApproval: boolean): SafeHtml {
   if (isEmptyPlan(planned.plan)) return emptyHtml;
-  const approve = createApproveButton(planned.digest, 'the timer', data.stored.schedule);
+  const approve = createApproveButton(planned, 'the timer', data);
   return markup`${planned.findings.some(isBlockingFinding) ? markup`<p>A run cannot start now.</p>` : emptyHtml}
     ${renderButtons(viewer, createStartButton(planned, data), mayNeedApproval ? approve : undefined)}`;
 }

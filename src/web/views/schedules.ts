@@ -3,21 +3,24 @@ import { getPlanPagePath } from '../../model/network/address.ts';
 import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
 import { formatScheduleNames } from '../../model/schedules/schedule-status.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import { toSentenceCase } from './sentence-case.ts';
 import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 import type { WebUiViewData } from '../page-data.ts';
 import type { ScheduleFacts } from '../schedule-facts.ts';
 import { formatAge, renderBadge } from './components.ts';
 import { renderAdvice } from '../../report/html/advice.ts';
 import { formatNextRunNote } from '../../report/status/schedules.ts';
+import { renderButtons, type WebUiUser } from './buttons.ts';
+import { createHoldButton, renderHolds } from './holds.ts';
 
-export function renderScheduleList({ rootFacts, nowMs }: WebUiViewData): SafeHtml {
-  const schedules = rootFacts?.schedules;
+export function renderScheduleList(data: WebUiViewData, viewer: WebUiUser): SafeHtml {
+  const schedules = data.rootFacts?.schedules;
   if (schedules === undefined) return emptyHtml;
-  return markup`<h2>Schedules</h2><ul class="schedules">${schedules.map((schedule) => renderSchedule(schedule, nowMs))}</ul>`;
+  return markup`<h2>Schedules</h2><ul class="schedules">${schedules.map((schedule) => renderSchedule(schedule, data, viewer))}</ul>`;
 }
 
-function renderSchedule(schedule: ScheduleFacts, nowMs: number): SafeHtml {
+function renderSchedule(schedule: ScheduleFacts, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
+  const { rootFacts, nowMs } = data;
   const { name, settings, nextRunAtMs, isQueued, requiresApproval, approved, problems } = schedule;
   const approval = approved === undefined ? renderBadge('warn', 'needs approval') : renderBadge('good', 'approved');
   const next = nextRunAtMs === undefined ? 'not scheduled' : `${formatWeekdayDateTime(nextRunAtMs)}, ${formatAge(nextRunAtMs, nowMs)}`;
@@ -28,8 +31,9 @@ function renderSchedule(schedule: ScheduleFacts, nowMs: number): SafeHtml {
     ${renderLastRun(schedule, nowMs)}
     ${problems.map(
       ({ kind, text, advice }) =>
-        markup`<p class="${kind === 'left out' ? 'soft' : 'note warn'}"><b>${capitalizeSentence(kind)}:</b> ${renderAdvice(text)}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
-    )}</li>`;
+        markup`<p class="${kind === 'left out' ? 'soft' : 'note warn'}"><b>${toSentenceCase(kind)}:</b> ${renderAdvice(text)}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
+    )}<div>${renderHolds((rootFacts?.holds ?? []).filter((hold) => hold.schedule === name))}</div>
+    <div>${viewer.findMissing('hold').length > 0 ? emptyHtml : renderButtons(viewer, createHoldButton(data, name))}</div></li>`;
 }
 
 function renderLastRun({ lastRun, lastSuccessAtMs }: ScheduleFacts, nowMs: number): SafeHtml {

@@ -4,7 +4,7 @@
  */
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { groupSimilarFindings } from '../../report/plan/findings.ts';
-import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import { toSentenceCase } from './sentence-case.ts';
 import { formatDateTime, formatTimeOfDay } from '../../report/terminal/time-format.ts';
 import type { BackgroundRequest, WebUiViewData } from '../page-data.ts';
 import { renderNote } from './components.ts';
@@ -45,11 +45,11 @@ export function renderRequest(data: WebUiViewData): SafeHtml {
   const { action, sinceMs, by, refusal } = request;
   const origin = `Requested by ${by} at ${formatTimeOfDay(sinceMs)}.`;
   if (refusal !== undefined) return renderNote('bad', refusal.refused, refusal.evidence, renderAdviceAsSentence(refusal.advice), origin);
-  if (isCheckRunning(data)) return markup`<p class="note live" data-pending><b>Checking for updates&hellip;</b> ${origin}</p>`;
+  if (isCheckRunning(data)) return markup`<p class="note live"><b>Checking for updates&hellip;</b> ${origin}</p>`;
   if ((action === 'plan' || action === 'plan-rollback') && request.answeredAtMs === undefined)
-    return markup`<p class="note live" data-pending><b>Planning ${action === 'plan' ? 'a run for one machine' : 'a rollback'}&hellip;</b> ${origin}</p>`;
+    return markup`<p class="note live"><b>Planning ${action === 'plan' ? 'a run for one machine' : 'a rollback'}&hellip;</b> ${origin}</p>`;
   if (isRunStarting(data))
-    return markup`<p class="note live" data-pending><b>Starting the run&hellip;</b> The checks are under way, and the run will appear on the overview. ${origin}</p>`;
+    return markup`<p class="note live"><b>Starting the run&hellip;</b> The checks are under way, and the run will appear on the overview. ${origin}</p>`;
   if (action !== 'start' || (data.rootFacts?.lastStart?.atMs ?? -Infinity) >= sinceMs) return emptyHtml;
   return renderNote(
     'bad',
@@ -77,6 +77,6 @@ function renderLastStart({ rootFacts, stored, isServiceActive }: WebUiViewData):
     .slice(0, maxListedFindings)
     .map(([{ subject: machine, headline, evidence, advice }, ...similar]) => {
       const machines = machine === 'cluster' ? '' : `${machine}${similar.length === 0 ? '' : ` and ${similar.length} more`}: `;
-      return markup`<li>${capitalizeSentence(`${machines}${headline}`, [machine])} <small>${evidence}${evidence === '' || advice === '' ? '' : ';'} ${renderAdvice(advice)}</small></li>`;
+      return markup`<li>${toSentenceCase(`${machines}${headline}`, [machine])} <small>${evidence}${evidence === '' || advice === '' ? '' : ';'} ${renderAdvice(advice)}</small></li>`;
     })}</ul>${groups.length > maxListedFindings ? markup`<p>And ${groups.length - maxListedFindings} more.</p>` : emptyHtml}</div>`;
 }

@@ -25,7 +25,8 @@ test('honours a manually written hold and shows its reason, expiry and how to re
   for (const command of ['check', 'plan', 'status']) {
     const { exit, out } = await service.calls([command]);
     assert.match(toSingleLine(out), /the cluster is on hold.*new switches, until: 2099-01-01.*proxroll unhold --cluster/, command);
-    assert.equal(exit, Exit.ok, command);
+    // No machine has been checked for updates.
+    assert.equal(exit, command === 'status' ? Exit.incomplete : Exit.ok, command);
   }
 });
 

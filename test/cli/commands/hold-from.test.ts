@@ -18,7 +18,10 @@ test('a later hold skips only the starts in its period, and every view knows it'
     await site.type('hold --cluster --from 2026-04-05 --until 1w'),
     /will be on hold from 2026-04-05 00:00 until 2026-04-12 00:00/,
   );
-  assert.match(await site.type('status'), /^0: .*The run of Sun 04:00 is on hold.*the cluster will be on hold/);
+  assert.match(
+    await site.type('status'),
+    /^6: The update status is unknown\. The run of Sun 04:00 is on hold.*the cluster will be on hold/,
+  );
   assert.match(await site.type('status --json'), /"holds": ?\[\].*"plannedHolds"/);
   assert.match(await site.type('approve --yes'), /next scheduled run on Sun 2026-05-03 04:00/);
   await site.advanceTo('04-04 12:00');

@@ -83,7 +83,7 @@ test('a save on a storage that runs short is a problem until it is deleted', asy
   const { owner } = await rollBack('backup', { storages: { usb } });
   await owner.type('proxroll updates --refresh');
   const warning = /[Ss]torage usb is running short of space, and holds what its rollbacks have saved/;
-  assert.match(flatten(await owner.type('proxroll status --verbose')), warning);
+  assert.match(flatten(await owner.type('proxroll status --verbose', 6)), warning);
   await owner.type('proxroll saves 103 --delete --yes');
   assert.doesNotMatch(flatten(await owner.type('proxroll status --verbose')), warning);
 });

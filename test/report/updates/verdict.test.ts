@@ -1,11 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { InventoryRow } from '../../../src/model/inventory/inventory.ts';
-import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
+import type { Inventory, InventoryRow } from '../../../src/model/inventory/inventory.ts';
+import { knownValue, unknownValue, type QueryResult } from '../../../src/model/query-result.ts';
 import type { ScheduleStatus } from '../../../src/model/schedules/schedule-status.ts';
-import { buildTimerOutlook } from '../../../src/model/schedules/timer-outlook.ts';
-import { judgeInventory } from '../../../src/report/updates/verdict.ts';
+import { buildTimerOutlook, type TimerOutlook } from '../../../src/model/schedules/timer-outlook.ts';
+import { judgeSite } from '../../../src/report/updates/verdict.ts';
 import { buildGuestRow, buildInventory, buildNodeRow, buildReading, buildUpdate, inventoryNowMs } from '../../model/inventory/rows.ts';
+import { summarizeRows } from '../../../src/model/inventory/machine-summary.ts';
+import { assessInventory } from '../../../src/model/inventory/status.ts';
+import type { MachineProblem } from '../../../src/model/records/open-problems.ts';
+
+function judgeInventory(
+  inventory: QueryResult<Inventory>,
+  problems: readonly MachineProblem[],
+  timer: TimerOutlook | undefined,
+  nowMs: number,
+) {
+  const stored = inventory.known ? inventory.value : undefined;
+  const rows = stored && summarizeRows(assessInventory(stored, nowMs, problems).rows, timer, nowMs);
+  return judgeSite({ ...stored, rows, problems, timer }, nowMs);
+}
 
 const dayMs = 86_400_000;
 const off: ScheduleStatus = { name: 'nightly', times: [], requiresApproval: false };

@@ -168,6 +168,8 @@ const required: Readonly<Record<Exclude<WebUiAction['wish'], 'resources' | 'appr
   withdraw: [manageNode, 'VM.Audit'],
   dismiss: [manageNode, 'VM.Audit VM.PowerMgmt VM.Snapshot'],
   'undo-dismissal': [manageNode, 'VM.Audit VM.PowerMgmt VM.Snapshot'],
+  'hold-machine': [manageNode, 'VM.Audit VM.PowerMgmt VM.Snapshot'],
+  'unhold-machine': [manageNode, 'VM.Audit VM.PowerMgmt VM.Snapshot'],
   'plan-machine': [manageNode, patchGuest],
   'plan-rollback': [manageNode, 'VM.Audit VM.PowerMgmt VM.Snapshot.Rollback'],
   rollback: [manageNode, 'VM.Audit VM.PowerMgmt VM.Snapshot.Rollback'],

@@ -29,6 +29,7 @@ const matchesSchema = new Ajv2020().compile(buildDashboardStatusSchema() as obje
 const summary: ScheduleSummary = {
   atMs: beganAtMs,
   startsMs: [beganAtMs + 7 * dayMs, beganAtMs + dayMs],
+  starts: [{ schedule: 'default', atMs: beganAtMs + dayMs }],
   failingSchedules: 0,
   hasOrphanedDrain: false,
 };
@@ -103,6 +104,7 @@ test('the status has counts, times and a row for each machine', async (context) 
     verdict: 'A run is paused, and waits for you',
     needsAttention: true,
     state: 'paused',
+    machinesNeedingAttention: 1,
     openProblems: 0,
     failingSchedules: 0,
     machines: 7,

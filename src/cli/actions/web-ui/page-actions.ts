@@ -3,13 +3,7 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { computePlanDigest } from '../../../model/plan/plan-digest.ts';
 import { sanitizeRunReason } from '../../../model/run/audit.ts';
-import { toSingleLine } from '../../../model/text/untrusted-text.ts';
-import {
-  formatHoldStatus,
-  formatHoldSummary,
-  isProxrollHoldFile,
-  isHoldActive,
-} from '../../../model/holds-and-freezes/holds-and-freezes.ts';
+import { isHoldActive, parseHoldPeriods } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
 import { parseWebUiActionRequest, type WebUiRootOnlyData, type WebUiAction, type WebUiActionResult } from '../../../web/page-actions.ts';
 import type { WebAccount } from '../../../web/auth/login.ts';
 import { toScheduleFacts } from '../../../web/schedule-facts.ts';
@@ -22,7 +16,8 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 import { getNextWindowOpeningMs } from '../../../engine/time-budget/time-left.ts';
 import type { CliActions, WebUiProcessDependencies, PlanResult } from '../../interfaces.ts';
 import { approveSavedPlan } from '../../commands/approve.ts';
-import { parseDismissalEnd } from '../../commands/dismiss.ts';
+import { parseEndDate } from './end-date.ts';
+import { listDisplayedHolds, releaseHold, setHold } from './page-holds.ts';
 import { performWebUiActionIfAuthorized } from './page-authorization.ts';
 import { buildPlanChangedError } from '../../output/plan-output.ts';
 import { predictWhetherRunMayStart } from '../../preview-admission.ts';
@@ -32,10 +27,9 @@ import { listProblemsIgnoredAfterResume } from '../../commands/resume.ts';
 import { describeWithdrawal, withdrawApproval } from '../../withdraw-approval.ts';
 import type { CliSession } from '../../session.ts';
 import { findBlockingRun, findCurrentRun, readRunToResume } from '../../unfinished-run.ts';
-import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { previewRollback, startRollback } from './page-rollback.ts';
 import { readTimerOutlook } from '../../service/timer-outlook.ts';
-import { describeScheduleHold, formatScheduleRelease, listOpenHolds } from '../../../model/holds-and-freezes/schedule-hold.ts';
+import { publishChange } from './page-summary.ts';
 
 /**
  * Handles one action that a user requested in the web UI.
@@ -49,7 +43,11 @@ export async function handleWebUiActionRequest(
 ): Promise<WebUiActionResult> {
   const request = parseWebUiActionRequest(line);
   if (request === undefined) return { refused: 'the web UI sent an invalid request', advice: 'reload the page' };
-  return performWebUiActionIfAuthorized(session, request, login, (account) => performPageAction(session, request.wish, account));
+  return performWebUiActionIfAuthorized(session, request, login, async (account) => {
+    const result = await performPageAction(session, request.wish, account);
+    if ('said' in result) await publishChange(session);
+    return result;
+  });
 }
 
 async function performPageAction(session: CliSession, action: WebUiAction, account: WebAccount): Promise<WebUiActionResult> {
@@ -89,13 +87,11 @@ async function performPageAction(session: CliSession, action: WebUiAction, accou
         said: describeWithdrawal(await withdrawApproval(await session.connectForRecords(), action.schedule ?? defaultScheduleName)),
       };
     case 'hold':
-      await assertNoManualHold(session);
-      await (await session.connectForRecords()).hold(undefined, { reason: '' });
-      return { said: 'Patching is on hold: no scheduled run will start until you release the hold' };
+    case 'hold-machine':
+      return setHold(session, action);
     case 'unhold':
-      await assertNoManualHold(session);
-      await (await session.connectForRecords()).unhold(undefined);
-      return { said: 'The hold was released' };
+    case 'unhold-machine':
+      return releaseHold(session, action);
     case 'dismiss':
       return dismiss(session, action);
     case 'undo-dismissal':
@@ -111,11 +107,13 @@ async function dismiss(
   session: CliSession,
   { target, reason, until }: Extract<WebUiAction, { wish: 'dismiss' }>,
 ): Promise<WebUiActionResult> {
-  const untilMs = until ? parseDismissalEnd(until, session.environment.clock.now()) : undefined;
+  const untilMs = parseEndDate(until, session.environment.clock.now());
   const [result] = await (
     await session.connectForRecords()
   ).dismiss([target], omitUndefined({ reason: sanitizeRunReason(reason), untilMs }));
-  return { said: result?.isChanged === true ? 'Its reminders have stopped' : 'It has nothing to dismiss' };
+  if (result?.isChanged !== true)
+    throw new CommandRefusedError('it has nothing to dismiss', 'no reminder is sent for it', 'reload the page');
+  return { said: 'Its reminders have stopped' };
 }
 
 async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData> {
@@ -138,21 +136,25 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
   const isClusterHeldAt = (ms: number): boolean =>
     holds.some((hold) => hold.known && hold.node === undefined && isHoldActive(hold.text, ms));
   const statuses = (await actions.readSchedules({ includesOnlySchedule: true })) ?? [];
-  const scheduleHolds = statuses.flatMap(({ name, holds: own = [] }) =>
-    listOpenHolds(own, atMs).map((hold) => `${describeScheduleHold(name, hold, atMs)}; ${String(formatScheduleRelease(name, [hold]))}`),
-  );
   const isHeldStart = (ms: number): boolean => {
     const due = statuses.filter(({ nextRunAtMs }) => nextRunAtMs === ms);
     return isClusterHeldAt(ms) || (due.length > 0 && due.every(({ isOnHold }) => isOnHold === true));
   };
+  const periods = [
+    ...holds.flatMap((hold) => (hold.known ? parseHoldPeriods(hold.text) : [])),
+    ...statuses.flatMap((one) => one.holds ?? []),
+  ];
+  const changesMs = [
+    ...periods.flatMap(({ fromMs, untilMs = Infinity }) => [fromMs, untilMs]),
+    ...statuses.map(({ nextRunAtMs = Infinity }) => nextRunAtMs),
+    next?.startsMs ?? Infinity,
+    windowOpensMs,
+  ].filter((ms) => ms > atMs && Number.isFinite(ms));
+  const isNodeSilent = pause?.code === 'reboot.deadline' || pause?.code === 'host.silent';
   return {
-    holds: [
-      ...scheduleHolds,
-      ...holds.map((hold) =>
-        hold.known ? String(formatHoldStatus(hold)) : `cannot reach ${hold.node ?? 'any node'} to check whether it is on hold`,
-      ),
-    ],
-    isClusterOnHold: isClusterHeldAt(atMs),
+    ...(changesMs.length === 0 ? {} : { validUntilMs: Math.min(...changesMs) }),
+    ...(isNodeSilent || holds.some(({ known }) => !known) ? { hasSilentNode: true } : {}),
+    holds: listDisplayedHolds(holds, statuses, atMs),
     ...(next !== undefined && isHeldStart(next.startsMs) ? { isNextRunOnHold: true } : {}),
     requiresApproval: config.timer === 'approved-plans',
     others: [...others],
@@ -165,10 +167,7 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
       }),
       lastStart,
       windowWait: pause?.code === 'window.closed' ? { atMs: pause.atMs, evidence: pause.evidence, advice: pause.advice } : undefined,
-      silentNode:
-        pause?.code === 'reboot.deadline' || pause?.code === 'host.silent'
-          ? { atMs: pause.atMs, headline: pause.headline, evidence: pause.evidence, advice: pause.advice }
-          : undefined,
+      silentNode: isNodeSilent ? { atMs: pause.atMs, headline: pause.headline, evidence: pause.evidence, advice: pause.advice } : undefined,
       nextRunAtMs: next?.startsMs,
       nextWindowAtMs: windowOpensMs > atMs ? windowOpensMs : undefined,
       asked: controlRequest === undefined ? undefined : { ...controlRequest, atMs },
@@ -184,12 +183,10 @@ async function isApprovalNeeded(session: CliSession, schedule: string | undefine
 async function readScheduleTiming(
   session: CliSession,
   schedule = defaultScheduleName,
-): Promise<Pick<ScheduleStatus, 'requiresApproval' | 'nextRunAtMs'>> {
+): Promise<Pick<ScheduleStatus, 'requiresApproval' | 'nextRunAtMs' | 'isOnHold'>> {
   const actions = await session.connectForRecords();
-  const statuses = await actions.readSchedules();
-  if (statuses !== undefined) return statuses.find(({ name }) => name === schedule) ?? { requiresApproval: false };
-  const nextRunAtMs = (await actions.getNextTimerStart())?.startsMs;
-  return { requiresApproval: (await session.config()).timer === 'approved-plans', ...omitUndefined({ nextRunAtMs }) };
+  const statuses = await actions.readSchedules({ includesOnlySchedule: true });
+  return statuses?.find(({ name }) => name === schedule) ?? { requiresApproval: false };
 }
 
 /** Refreshes the inventory and then builds a plan. In this order, the plan is based on the package lists that a run would use. */
@@ -224,7 +221,7 @@ async function planMachine(session: CliSession, target: string): Promise<WebUiAc
 async function pause(session: CliSession, run: string): Promise<WebUiActionResult> {
   await getUnfinishedRunById(session, run);
   const response = await (await session.connectForControl()).sendControlRequest('pause-between');
-  if (response === 'delivered') return { said: 'The run will pause once the current node is finished' };
+  if (response === 'delivered') return { said: 'The run will pause before it begins with another machine' };
   if (response === 'paused') return { said: 'The run is paused until you resume it' };
   if (response === 'cancelled') throw new CommandRefusedError('the run is being cancelled', '', 'wait for it to end');
   throw new CommandRefusedError('the run cannot be paused, because it is already paused or was interrupted', '', 'resume or cancel it');
@@ -238,7 +235,7 @@ async function pause(session: CliSession, run: string): Promise<WebUiActionResul
  */
 async function resume(
   session: CliSession,
-  { run, pausedAtMs, ignoreWindows }: Extract<WebUiAction, { wish: 'resume' }>,
+  { run, pausedAtMs, ignoreWindows, accept }: Extract<WebUiAction, { wish: 'resume' }>,
 ): Promise<WebUiActionResult> {
   const actions = await session.connect();
   const { isServiceActive, state } = await readRunToResume(session, actions, () => getUnfinishedRunById(session, run));
@@ -249,7 +246,9 @@ async function resume(
       state.paused?.headline ?? '',
       'read why the run paused this time before you resume it',
     );
-  await actions.startService({ nodes: [], run, ...toWindowOverride(ignoreWindows) });
+  const accepted = accept === undefined || state.phase !== 'paused' ? [] : (state.paused?.acceptable ?? []);
+  if (accepted.length > 0) session.setRunScope({ accept: accepted.map(({ id }) => id) });
+  await (accepted.length > 0 ? await session.connect() : actions).startService({ nodes: [], run, ...toWindowOverride(ignoreWindows) });
   return { said: ['The run continues', ...listProblemsIgnoredAfterResume(state)].join('. ') };
 }
 
@@ -294,30 +293,14 @@ function toStartRefusal({ headline, evidence, advice }: Finding): CommandRefused
 async function approve(session: CliSession, { plan, reason }: Extract<WebUiAction, { wish: 'approve' }>): Promise<WebUiActionResult> {
   const actions = await session.connectForRecords();
   const { schedule } = await approveSavedPlan(actions, plan, await session.config(), sanitizeRunReason(reason));
-  const { requiresApproval, nextRunAtMs } = await readScheduleTiming(session, schedule?.name);
+  const { requiresApproval, nextRunAtMs, isOnHold } = await readScheduleTiming(session, schedule?.name);
   if (!requiresApproval)
     return {
       said: 'The plan is approved, but scheduled runs start without approval anyway; to require approval, set timer: approved-plans in the configuration',
     };
   if (nextRunAtMs === undefined) return { said: 'The plan is approved, but the timer is off; turn it on with: proxroll setup' };
-  return { said: `The plan is approved, and the timer will run it at ${formatDateTime(nextRunAtMs)}` };
-}
-
-/**
- * Protects a hold file that an administrator wrote by hand, which the web UI must not replace or remove.
- *
- * @throws CommandRefusedError if the cluster has such a hold file.
- */
-async function assertNoManualHold(session: CliSession): Promise<void> {
-  const files = await (await session.connectForRecords()).readHoldFiles(undefined);
-  const manualHold = files.find(({ text }) => !isProxrollHoldFile(text) && isHoldActive(text, session.environment.clock.now()));
-  if (manualHold === undefined) return;
-  const what = "the cluster's hold file was created manually, so it was not changed";
-  throw new CommandRefusedError(
-    what,
-    toSingleLine(formatHoldSummary(manualHold.text)),
-    rich`to release it, run this on the node: ${cmd`rm ${manualHold.path}`}`,
-  );
+  const start = `the scheduled run at ${formatDateTime(nextRunAtMs)}`;
+  return { said: isOnHold === true ? `The plan is approved, but a hold skips ${start}` : `The plan is approved for ${start}` };
 }
 
 /**

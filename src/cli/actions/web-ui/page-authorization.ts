@@ -9,6 +9,7 @@ import {
   findMissingPrivileges,
   formatMissingPrivileges,
   getClusterVisibility,
+  type AccountPermissions,
   type MissingPrivileges,
 } from '../../../web/auth/permissions.ts';
 import { getPlanPermissionScope, getRunPermissionScope, getTargetPermissionScope, type PermissionScope } from '../../../web/auth/scope.ts';
@@ -47,8 +48,11 @@ export async function performWebUiActionIfAuthorized(
     // If the user has the privileges on the whole cluster, the affected nodes and guests are not looked up. An administrator can therefore
     // act even if the plan or the journal cannot be read.
     const missingOnCluster = findMissingPrivileges(permissions, wish.wish, 'cluster');
-    const missing = missingOnCluster.length === 0 ? [] : findMissingPrivileges(permissions, wish.wish, await loadScope(session, wish));
+    const missing =
+      missingOnCluster.length === 0 ? [] : findMissingPrivileges(permissions, wish.wish, await loadScope(session, wish, permissions));
     if (missing.length > 0) throw new PermissionDeniedError(formatMissingPrivileges(missing));
+    if (wish.wish === 'resume' && wish.accept !== undefined && getClusterVisibility(permissions) !== 'full')
+      throw new PermissionDeniedError('Sys.Audit on every node and VM.Audit on every guest, to read what it accepts');
     answer = await perform(login.account);
   } catch (error) {
     if (error instanceof PermissionDeniedError)
@@ -83,9 +87,9 @@ export async function assertRollbackRights({ name, readPrivileges }: WebAccount,
   if (missing.length > 0) throw new PermissionDeniedError(formatMissingPrivileges(missing));
 }
 
-async function loadScope(session: CliSession, wish: WebUiAction): Promise<PermissionScope> {
+async function loadScope(session: CliSession, wish: WebUiAction, permissions: AccountPermissions): Promise<PermissionScope> {
   // A rollback also names a plan, but it acts on its target.
-  if ('target' in wish) return getTargetPermissionScope(wish.target);
+  if ('target' in wish) return getTargetPermissionScope(wish.target, permissions);
   if ('plan' in wish) return getPlanPermissionScope(await (await session.connectForControl()).readSavedPlan(wish.plan));
   if (!('run' in wish)) return 'cluster';
   const state = await findCurrentRun(await session.connectForControl());

@@ -20,7 +20,13 @@ export async function previewRollback(session: CliSession, target: string, accou
   const steps = (plan.machines ?? []).flatMap((machine) => machine.steps);
   await assertRollbackRights(account, listRollbackRights(rollback.guest.vmid, steps));
   const lines = (plan.machines ?? []).flatMap(({ plannedWork, note }) => plannedWork.concat(note ?? []));
-  return { plan: computePlanDigest(plan), snapshot: rollback.snapshot, snapshotAtMs: rollback.snapshotAtMs, lines };
+  return {
+    plan: computePlanDigest(plan),
+    snapshot: rollback.snapshot,
+    snapshotAtMs: rollback.snapshotAtMs,
+    isSaved: steps.some(({ save }) => save !== undefined),
+    lines,
+  };
 }
 
 /** @throws CommandRefusedError unless the rollback is still the one that the user was shown. */

@@ -1,5 +1,6 @@
 /** Answers "am I patched?" with a headline and a few totals. */
-import { getInventoryRowId, type Inventory } from '../../../model/inventory/inventory.ts';
+import assert from 'node:assert/strict';
+import { getInventoryRowId, type Inventory, type InventoryRow } from '../../../model/inventory/inventory.ts';
 import {
   assessInventory,
   type AssessedRow,
@@ -10,26 +11,20 @@ import {
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
-import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
+import { toSentenceCase } from '../sentence-case.ts';
 import { buildTableUrl } from '../../table-selection.ts';
 import { formatAge, formatRoughDuration, renderHeading, renderNote, renderTiles, type Tile, type Tone } from '../components.ts';
-import { needsOwner, omitRepeatedProblems } from '../../../model/records/open-problems.ts';
-import {
-  compareUrgency,
-  isLeftAlone,
-  summarizeMachine,
-  type AttentionLevel,
-  type SummarizedRow,
-} from '../../../model/inventory/machine-summary.ts';
-import type { TimerOutlook } from '../../../model/schedules/timer-outlook.ts';
-import { judgeSite, type SiteVerdict } from '../../../report/updates/verdict.ts';
-import type { AccountPermissions } from '../../auth/permissions.ts';
-import { restrictInventory, restrictProblems } from '../../auth/visible-inventory.ts';
-import type { WebUiStoredData } from '../../page-data.ts';
+import { compareUrgency, isLeftAlone, type AttentionLevel, type SummarizedRow } from '../../../model/inventory/machine-summary.ts';
+import { decideAttention, type SiteAttention } from '../../../report/status/attention.ts';
+import type { SiteVerdict } from '../../../report/updates/verdict.ts';
+import { collectAttentionFacts, restrictAttentionFacts } from '../../attention-facts.ts';
+import type { WebAccount } from '../../auth/login.ts';
+import { mayAuditRow, restrictInventory, restrictProblems } from '../../auth/visible-inventory.ts';
+import { findUnfinishedDisplayedRun, type WebUiViewData } from '../../page-data.ts';
+import { formatDateTime } from '../../../report/terminal/time-format.ts';
 
 export interface AssessedInventory extends InventoryAssessment, Omit<Inventory, 'rows'> {
   readonly rows: readonly SummarizedRow[];
-  readonly verdict: SiteVerdict;
   /** They leave out the machines that proxroll leaves alone, such as stopped guests. */
   readonly totals: InventoryTotals;
   /** True if the account may see only part of the cluster, so rows and details have been removed. */
@@ -38,36 +33,35 @@ export interface AssessedInventory extends InventoryAssessment, Omit<Inventory, 
   readonly areRunsSuspended: boolean;
 }
 
-export type DisplayedInventory = QueryResult<AssessedInventory>;
+export type DisplayedInventory = QueryResult<AssessedInventory> & { readonly attention: SiteAttention };
 
-interface InventoryViewOptions {
-  readonly timer?: TimerOutlook | undefined;
-  /** The permissions of an account that may see only part of the cluster. */
-  readonly restrictedTo?: AccountPermissions;
-  readonly areRunsSuspended?: boolean;
+/** @param restrictedTo - An account that may see only part of the cluster. */
+export function toDisplayedInventory(data: WebUiViewData, restrictedTo?: WebAccount): DisplayedInventory {
+  const { stored, nowMs } = data;
+  const facts = collectAttentionFacts(data);
+  const visible = restrictedTo && restrictAttentionFacts(facts, (row) => mayAuditRow(row, restrictedTo.permissions));
+  const attention = decideAttention(visible ?? facts, nowMs);
+  const areRunsSuspended = findUnfinishedDisplayedRun(stored)?.state.manualNode !== undefined;
+  const shown = restrictedTo === undefined ? stored.inventory : restrictInventory(stored.inventory, restrictedTo.permissions);
+  const assessed = mapQueryResult(shown, (inventory) => {
+    const { assessment: judged } = attention;
+    assert(judged !== undefined);
+    const problems = restrictedTo && restrictProblems(facts.problems ?? [], stored.inventory, restrictedTo);
+    const assessment = problems === undefined ? judged : keepVerdicts(assessInventory(inventory, nowMs, problems), judged.rows);
+    const totals = sumRows(assessment.rows, (row) => !isLeftAlone(row));
+    return { ...inventory, ...assessment, totals, isRestricted: restrictedTo !== undefined, areRunsSuspended };
+  });
+  return { ...assessed, attention };
 }
 
-export function toDisplayedInventory(
-  stored: Pick<WebUiStoredData, 'inventory' | 'problems'>,
-  nowMs: number,
-  { timer, restrictedTo, areRunsSuspended = false }: InventoryViewOptions = {},
-): DisplayedInventory {
-  const isRestricted = restrictedTo !== undefined;
-  const open = stored.problems.known ? stored.problems.value : [];
-  const problems = isRestricted ? restrictProblems(open, stored.inventory, restrictedTo) : open;
-  // A summary hides nothing, but is derived from package names, which a restricted row lacks.
-  const originals = new Map((stored.inventory.known ? stored.inventory.value.rows : []).map((row) => [getInventoryRowId(row), row]));
-  const summarize = (assessed: AssessedRow): SummarizedRow => ({
-    ...assessed,
-    summary: summarizeMachine({ ...assessed, row: originals.get(getInventoryRowId(assessed.row)) ?? assessed.row }, timer, nowMs),
+/** Gives rows without details the verdicts that were made from the whole data. A verdict names no package and no other machine. */
+function keepVerdicts(redacted: InventoryAssessment, judged: readonly SummarizedRow[]) {
+  const verdicts = new Map(judged.map(({ row, status, summary }) => [getInventoryRowId(row), { status, summary }]));
+  const rows = redacted.rows.flatMap((assessed) => {
+    const verdict = verdicts.get(getInventoryRowId(assessed.row));
+    return verdict === undefined ? [] : { ...assessed, ...verdict };
   });
-  return mapQueryResult(isRestricted ? restrictInventory(stored.inventory, restrictedTo) : stored.inventory, (inventory) => {
-    const assessment = assessInventory(inventory, nowMs, problems);
-    const rows = assessment.rows.map(summarize).sort(compareUrgency);
-    const totals = sumRows(rows, (row) => !isLeftAlone(row));
-    const verdict = judgeSite({ ...inventory, rows, problems: stored.problems.known ? problems : undefined, timer, isRestricted }, nowMs);
-    return { ...inventory, ...assessment, rows, totals, verdict, isRestricted, areRunsSuspended };
-  });
+  return { ...redacted, rows: rows.sort(compareUrgency) };
 }
 
 const tonesByLevel: Readonly<Record<AttentionLevel, Tone>> = {
@@ -93,29 +87,29 @@ export function getRowTone({ summary }: SummarizedRow): Tone {
   return tonesByLevel[summary.level];
 }
 
+export function describeRowHold({ untilMs }: NonNullable<InventoryRow['hold']>): string {
+  return untilMs === undefined ? 'on hold' : `on hold until ${formatDateTime(untilMs)}`;
+}
+
+/** A rollback resets the guest, but not the date of the update in the records. */
+export function wasLastUpdateUndone({ lastPatchedAtMs = Infinity }: InventoryRow, problems: AssessedRow['problems'] = []): boolean {
+  return problems.some(({ sinceMs, facts: { rollback, isTakenBack } = {} }) =>
+    rollback === undefined
+      ? isTakenBack === true && lastPatchedAtMs <= sinceMs
+      : rollback.fromMs <= lastPatchedAtMs && lastPatchedAtMs <= rollback.toMs,
+  );
+}
+
 /** @param cluster - The name of the cluster, if it is known and the account may see it. */
 export function renderInventoryHeading(inventory: DisplayedInventory, nowMs: number, buttons: SafeHtml, cluster?: string): SafeHtml {
-  if (!inventory.known) {
-    const subtitle = capitalizeSentence(inventory.why);
-    return renderHeading({
-      tone: 'warn',
-      status: 'unknown',
-      context: cluster ?? '',
-      title: 'The update status is unknown',
-      subtitle,
-      buttons,
-    });
-  }
-  const { verdict, refreshedAtMs, guestListError } = inventory.value;
-  const { level, headline, nextRun, unchecked } = verdict;
-  const problems = omitRepeatedProblems(inventory.value.problems);
+  const { level, headline, nextRun, unchecked, needsAttention } = inventory.attention;
+  const verdict = { tone: tonesByLevel[level], status: needsAttention ? 'action needed' : verdictLabels[level], title: headline, buttons };
+  if (!inventory.known) return renderHeading({ ...verdict, context: cluster ?? '', subtitle: toSentenceCase(inventory.why) });
+  const { refreshedAtMs, guestListError } = inventory.value;
   const heading = renderHeading({
-    tone: tonesByLevel[level],
-    status: problems.some(needsOwner) ? pluralize(problems.length, 'open problem') : verdictLabels[level],
+    ...verdict,
     context: `${cluster === undefined ? 'Checked' : `${cluster}, checked`} ${formatAge(refreshedAtMs, nowMs)}`,
-    title: headline,
     explanation: markup`<p class="soft">${nextRun === undefined ? emptyHtml : markup`<a href="#outlook">${nextRun}.</a> `}${unchecked === undefined ? '' : `${unchecked}.`}</p>`,
-    buttons,
   });
   return markup`${heading}${guestListError === undefined ? emptyHtml : renderNote('warn', 'The guests could not be listed, so some may be missing', guestListError)}`;
 }

@@ -16,10 +16,12 @@ import { formatAge, formatRoughDuration, renderBadge, renderSmall } from '../com
 import { renderCveAnswer } from './cve-answer.ts';
 import { renderMachineLink } from './machine-link.ts';
 import { renderFilters, renderPager, renderSearchForm } from '../table-controls.ts';
-import { getRowTone, type AssessedInventory, type DisplayedInventory } from './inventory-summary.ts';
+import { getRowTone, wasLastUpdateUndone, type AssessedInventory, type DisplayedInventory } from './inventory-summary.ts';
 import { formatKernelPinAge } from '../../../model/kernels/kernel-pin.ts';
-import { isSkipReported } from '../../../report/status/repeated-problems.ts';
 import { exposureLabels, isLeftAlone, listStatusLabels, type SummarizedRow } from '../../../model/inventory/machine-summary.ts';
+import { createHash } from 'node:crypto';
+import { pluralize } from '../../../model/text/format.ts';
+import { countApplicationUpdates } from './applications.ts';
 
 /** The table shows ages, so an open page fetches it again this often even if the inventory has not changed. */
 const maxTableAgeMs = 5 * 60_000;
@@ -46,15 +48,20 @@ const columns: readonly (readonly [TableColumn, string, TableSelection['order']]
   ['security', 'Security', 'desc'],
   ['restart', 'Restart', 'desc'],
   ['patched', 'Last patched', 'asc'],
-  ['checked', 'Data from', 'asc'],
   ['next', 'Next run', 'asc'],
 ];
 
 /** Returns a text that changes whenever an open page should fetch the table again. */
 export function getInventoryTableVersion(inventory: DisplayedInventory, nowMs: number): string {
-  return inventory.known
-    ? `${inventory.value.refreshedAtMs}-${inventory.value.areRunsSuspended}-${inventory.value.problems.length}-${inventory.value.rows.filter(tableFilters.attention).length}-${Math.floor(nowMs / maxTableAgeMs)}`
-    : 'none';
+  if (!inventory.known) return 'none';
+  const { refreshedAtMs, areRunsSuspended, rows } = inventory.value;
+  const facts = [
+    refreshedAtMs,
+    areRunsSuspended,
+    Math.floor(nowMs / maxTableAgeMs),
+    rows.map(({ row, status, summary }) => [row.hold, status, summary]),
+  ];
+  return createHash('sha256').update(JSON.stringify(facts)).digest('hex').slice(0, 16);
 }
 
 export function renderInventoryTable(inventory: DisplayedInventory, selection: TableSelection, nowMs: number): SafeHtml {
@@ -68,7 +75,7 @@ function renderContent(inventory: AssessedInventory, selection: TableSelection, 
   const { cve, words } = findSearchedCve(q);
   const search = renderSearchForm('/', isRestricted ? 'Search by name' : 'Search name, package, CVE', q, { show, sort, order });
   // The answer about a CVE ignores the filters, which could hide a machine that still lacks the fix.
-  const filters = cve === undefined ? listFilters(rows, selection) : [];
+  const filters = cve === undefined ? listFilters(searchRows(rows, words), selection) : [];
   const toolbar = markup`<div class="toolbar"><h2 id="inventory-title">Machines</h2>${renderFilters(filters)}${search}</div>`;
   const buildPageUrl = (page: number) => buildTableUrl({ ...selection, page });
   if (cve !== undefined)
@@ -107,29 +114,28 @@ function renderColumnHeader([sort, label, firstOrder]: (typeof columns)[number],
 const notApplicable = markup`<span class="soft">&ndash;</span>`;
 
 function renderRow(assessed: SummarizedRow, { areRunsSuspended }: AssessedInventory, nowMs: number): SafeHtml {
-  const { row, needsRestart, dataAsOfMs, kernelPin, summary } = assessed;
+  const { row, needsRestart, kernelPin, summary } = assessed;
   const [label, detail = summary.reason] = listStatusLabels(assessed);
   const unknown = isLeftAlone(row) ? notApplicable : markup`<span class="soft">unknown</span>`;
-  const renderAge = (atMs: number | undefined) => (atMs === undefined ? notApplicable : formatAge(atMs, nowMs));
+  const patched = row.lastPatchedAtMs === undefined ? notApplicable : formatAge(row.lastPatchedAtMs, nowMs);
   const cells = [
-    markup`${renderBadge(getRowTone(assessed), label)}${renderSmall(detail)}${renderSmall(kernelPin?.age ? `pinned ${formatKernelPinAge(kernelPin.age)}` : '')}`,
+    markup`${renderBadge(getRowTone(assessed), label)} ${renderSmall(detail)} ${renderSmall(kernelPin?.age ? `pinned ${formatKernelPinAge(kernelPin.age)}` : '')}`,
     renderRelease(assessed, nowMs) ?? unknown,
     renderUpdateCount(assessed, unknown),
     renderSecurityCount(assessed, unknown, nowMs),
     needsRestart === undefined ? unknown : needsRestart ? markup`<b>needed</b>` : markup`<span class="soft">no</span>`,
-    renderAge(row.lastPatchedAtMs),
-    renderAge(dataAsOfMs),
+    wasLastUpdateUndone(row, assessed.problems) ? 'rolled back' : patched,
     renderNextRunCell(assessed, areRunsSuspended),
   ];
   return markup`<tr${summary.level === 'unchecked' ? markup` class="soft"` : emptyHtml}><th scope="row">${renderMachineLink(row)}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
 }
 
-function renderNextRunCell({ row, problems = [] }: SummarizedRow, areRunsSuspended: boolean): SafeHtml | string {
+function renderNextRunCell({ row }: SummarizedRow, areRunsSuspended: boolean): SafeHtml | string {
   const { skipReason, drainedSinceMs, reading, schedules } = row;
   if (isLeftAlone(row)) return notApplicable;
   if (drainedSinceMs !== undefined) return markup`<b class="warn">suspended</b> ${renderSmall('the node is drained')}`;
-  if (skipReason !== undefined)
-    return markup`<b class="warn">skipped</b> ${renderSmall(isSkipReported(problems, row.title) ? '' : skipReason.why)}`;
+  if (row.hold !== undefined) return markup`<b class="warn">on hold</b>`;
+  if (skipReason !== undefined) return markup`<b class="warn">skipped</b>`;
   if (isUnscheduled(row)) return markup`not included ${renderSmall('no schedule patches it')}`;
   if (areRunsSuspended && row.kind === 'node') return markup`suspended ${renderSmall('until the drain ends')}`;
   const notes = [
@@ -139,20 +145,23 @@ function renderNextRunCell({ row, problems = [] }: SummarizedRow, areRunsSuspend
   return notes.length === 0 ? 'included' : markup`included ${renderSmall(notes.join('; '))}`;
 }
 
-/** The table mentions a release's end of support only if the date is at most this far away. The machine's details always show the date. */
+/** The table mentions a release's end of support only if the date is at most this far ahead. The machine's details always show the date. */
 const supportNoticeMs = 180 * 24 * 3_600_000;
 
 function renderRelease({ row: { release }, isOutOfSupport }: SummarizedRow, nowMs: number): SafeHtml | undefined {
   if (release === undefined) return undefined;
-  const { name, supportEndsOn } = release;
-  if (supportEndsOn === undefined || Date.parse(supportEndsOn) - nowMs > supportNoticeMs) return markup`${name}`;
-  return markup`${name} <small class="${isOutOfSupport ? 'bad' : 'warn'}">support ${isOutOfSupport ? 'ended' : 'ends'} ${supportEndsOn}${release.mayHaveEndedEarlier === true ? ' or earlier' : ''}</small>`;
+  const { supportEndsOn } = release;
+  const name = release.name.replace(/ GNU\/Linux| \(.*\)$/g, '');
+  if (isOutOfSupport || supportEndsOn === undefined || Date.parse(supportEndsOn) - nowMs > supportNoticeMs) return markup`${name}`;
+  return markup`${name} <small class="warn">support ends ${supportEndsOn}${release.mayHaveEndedEarlier === true ? ' or earlier' : ''}</small>`;
 }
 
 function renderUpdateCount({ row, counts, lastKnownCounts }: SummarizedRow, unknown: SafeHtml): SafeHtml {
-  if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.pending)}`;
+  const outdated = countApplicationUpdates(row);
+  const applications = renderSmall(outdated === 0 ? '' : `+ ${pluralize(outdated, 'application')}`);
+  if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.pending)} ${applications}`;
   const held = row.reading?.heldPackages.length ?? 0;
-  return markup`${counts.pending} ${renderSmall(held === 0 ? '' : `${held} held`)}`;
+  return markup`${counts.pending} ${renderSmall(held === 0 ? '' : `${held} held`)} ${applications}`;
 }
 
 function renderSecurityCount({ counts, lastKnownCounts, summary }: SummarizedRow, unknown: SafeHtml, nowMs: number): SafeHtml {
@@ -160,7 +169,7 @@ function renderSecurityCount({ counts, lastKnownCounts, summary }: SummarizedRow
   const age = renderSmall(exposure && `${exposureLabels[exposure.kind]} for ${formatRoughDuration(nowMs - exposure.sinceMs)}`);
   if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.security)}${age}`;
   const { security, unclassified } = counts;
-  return markup`${security === 0 ? '0' : markup`<b>${security}</b>`} ${age}${renderSmall(unclassified === 0 ? '' : `${unclassified} unclassified`)}`;
+  return markup`${security === 0 ? '0' : markup`<b>${security}</b>`} ${age} ${renderSmall(unclassified === 0 ? '' : `${unclassified} unclassified`)}`;
 }
 
 function renderLastKnownCount(count = 0): SafeHtml {

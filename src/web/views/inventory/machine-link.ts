@@ -2,9 +2,15 @@
 import { getInventoryRowId, type InventoryRow } from '../../../model/inventory/inventory.ts';
 import { markup, type SafeHtml } from '../../../report/html/markup.ts';
 import { renderSmall } from '../components.ts';
+import type { WebUiStoredData } from '../../page-data.ts';
 
 export function getMachineDetailsPath(row: InventoryRow): string {
   return `/machines/${getInventoryRowId(row).split('/').map(encodeURIComponent).join('/')}`;
+}
+
+/** Returns a spelling that can only mean this machine, even if a guest has the name of a node. */
+export function getMachineTarget({ kind, name, vmid }: InventoryRow): string {
+  return kind === 'guest' ? String(vmid) : `${kind}:${name}`;
 }
 
 /** Returns a phrase such as `ct 101 on pve1`, to accompany the machine's name. */
@@ -12,6 +18,14 @@ export function describeMachineKind({ kind, title, name, node }: InventoryRow): 
   if (kind !== 'guest') return kind === 'node' ? 'node' : 'external machine';
   const identifier = title.replace(` (${name})`, '');
   return node === undefined ? identifier : `${identifier} on ${node}`;
+}
+
+/** Runs and problems know a machine by its title. One that has since been renamed or removed gets no link. */
+export function renderTitleLink(title: string, { inventory, cache }: WebUiStoredData): SafeHtml {
+  const row = cache('rows-by-title', '', () => new Map(inventory.known ? inventory.value.rows.map((one) => [one.title, one]) : [])).get(
+    title,
+  );
+  return row === undefined ? markup`${title}` : markup`<a href="${getMachineDetailsPath(row)}">${title}</a>`;
 }
 
 export function renderMachineLink(row: InventoryRow): SafeHtml {

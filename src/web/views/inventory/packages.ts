@@ -2,13 +2,13 @@
 import { getUpdateClass, listPackageCves, type PendingPackage, type WaitingMachine } from '../../../model/inventory/by-package.ts';
 import { formatShortList, pluralize } from '../../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
-import { buildPackagesUrl, packageFilters, selectPackages, type PackageFilter, type PackageSelection } from '../../package-selection.ts';
+import { buildPackagesUrl, selectPackages, type PackageFilter, type PackageSelection } from '../../package-selection.ts';
 import { buildTableUrl, findSearchedCve, paginate } from '../../table-selection.ts';
-import { formatAge, renderNote, renderSmall } from '../components.ts';
+import { formatAge, renderBackLink, renderNote, renderSmall } from '../components.ts';
 import { renderCveAnswer } from './cve-answer.ts';
 import type { AssessedInventory } from './inventory-summary.ts';
 import { renderMachineLink } from './machine-link.ts';
-import { renderCves, renderLeftOutReason, renderPackageTable, renderUpdateClass, renderVersionChange } from '../package-table.ts';
+import { renderAwaitedVersion, renderCves, renderPackageTable, renderUpdateClass } from '../package-table.ts';
 import { renderFilters, renderPager, renderSearchForm } from '../table-controls.ts';
 
 const filterLabels: readonly (readonly [PackageFilter, string])[] = [
@@ -36,7 +36,7 @@ export function renderPackagesView(
   const buildPageUrl = (page: number) => buildPackagesUrl({ ...selection, page });
   const filters = filterLabels.map(([show, label]) => ({
     label,
-    count: packages.filter(packageFilters[show]).length,
+    count: selectPackages(packages, { ...selection, show }).length,
     href: buildPackagesUrl({ ...selection, show, page: 1 }),
     isCurrent: show === selection.show,
   }));
@@ -86,7 +86,7 @@ export function renderPackageDetails(pending: PendingPackage, nowMs: number): Sa
   const { name, machines } = pending;
   const rows = machines.slice(0, maxListedMachines).map((waiting) => renderWaitingMachine(waiting, nowMs));
   const unread = machines.filter(({ update }) => update?.cves?.known !== true).length;
-  return markup`<article><h1>${name}</h1>
+  return markup`<article>${renderBackLink('/packages', 'All packages')}<h1>${name}</h1>
     <p class="soft">Pending on ${pluralize(machines.length, 'machine')}</p>
     ${renderCves(listPackageCves(pending))}${renderSmall(unread === 0 ? '' : `Its changelog was not read on ${pluralize(unread, 'machine')}, so CVEs may be missing.`)}
     <h2>Machines</h2>${renderPackageTable(['Machine', 'Version', 'Type'], rows)}
@@ -94,11 +94,7 @@ export function renderPackageDetails(pending: PendingPackage, nowMs: number): Sa
 }
 
 function renderWaitingMachine(waiting: WaitingMachine, nowMs: number): SafeHtml {
-  const { machine, update } = waiting;
-  const version =
-    update === undefined
-      ? markup`<small class="warn">kept back by apt</small>`
-      : markup`${renderVersionChange(update)}${renderLeftOutReason(update)}`;
+  const { machine, sinceMs } = waiting;
   return markup`<tr><th scope="row">${renderMachineLink(machine.row)}${machine.counts === undefined ? markup`<small class="warn">no current data</small>` : emptyHtml}</th>
-    <td>${version}</td><td>${renderUpdateClass(getUpdateClass(waiting), update?.firstSeenAtMs, nowMs)}</td></tr>`;
+    <td>${renderAwaitedVersion(waiting)}</td><td>${renderUpdateClass(getUpdateClass(waiting), sinceMs, nowMs)}</td></tr>`;
 }

@@ -4,7 +4,7 @@ import { describeStep } from '../../../model/plan/step-descriptions.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
 import type { MachineStatusRow } from '../../../report/status/machine-rows.ts';
-import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
+import { toSentenceCase } from '../sentence-case.ts';
 import { formatTimeOfDay } from '../../../report/terminal/time-format.ts';
 import type { ClusterMap, MappedGuest } from './cluster-map-data.ts';
 import { renderSmall, type Tone } from '../components.ts';
@@ -73,7 +73,7 @@ function describeNode(row: MachineStatusRow | undefined, isRebooting: boolean, s
 function renderCard({ node, row, tone, status }: NodeCard, guests: SafeHtml): SafeHtml {
   const steps = Math.max(1, row?.steps.length ?? 0);
   const stepsDone = row?.status === 'done' ? steps : (row?.stepsDone ?? 0);
-  return markup`<li class="node ${tone}"><h3>${node}</h3><p>${capitalizeSentence(status)}</p><progress max="${steps}" value="${stepsDone}" aria-label="Progress of ${node}"></progress>${guests}</li>`;
+  return markup`<li class="node ${tone}"><h3>${node}</h3><p>${toSentenceCase(status)}</p><progress max="${steps}" value="${stepsDone}" aria-label="Progress of ${node}"></progress>${guests}</li>`;
 }
 
 function renderHighlightCard(card: NodeCard): SafeHtml {

@@ -9,7 +9,7 @@ import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../../r
 import { groupSimilarFindings, sortFindingsBySeverity, formatFindingTitle } from '../../../report/plan/findings.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
 import { getRunAudit, listAuditLines } from '../../../report/run-report/audit-lines.ts';
-import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
+import { toSentenceCase } from '../sentence-case.ts';
 import {
   describeMachinePlan,
   describePlannedMigrations,
@@ -23,7 +23,7 @@ import { findUnfinishedDisplayedRun, listDisplayedRuns, type WebUiViewData } fro
 import { selectTimerFacts } from '../../schedule-facts.ts';
 import { checkForUpdatesButton, renderButtons, renderActionForm, type WebUiUser } from '../buttons.ts';
 import { formatRoughDuration, renderNote, renderTiles } from '../components.ts';
-import { createApprovalButton, createStartButton, describeLatestPlan, isPlanOutdated } from './plan-buttons.ts';
+import { createApprovalButton, createStartButton, createWithdrawButton, describeLatestPlan, isPlanOutdated } from './plan-buttons.ts';
 import { renderPlannedPackages } from './plan-packages.ts';
 import { isCheckRunning, isRunStarting, renderStartNotices } from '../start-notices.ts';
 import { describePlannedHook } from '../../../model/hooks/hook.ts';
@@ -32,8 +32,10 @@ import { backupJobsLabel, formatBackupJob } from '../../../model/guests/backup-j
 import { renderAdvice } from '../../../report/html/advice.ts';
 import { rich } from '../../../model/text/rich-text.ts';
 import { formatSkipReason } from '../../../model/plan/skip-causes.ts';
+import { describeDisplayedHold, listStartHolds } from '../holds.ts';
 
 const maxListedGuests = 3;
+const earlierApprovalNote = markup`<p class="note warn">An earlier plan is approved. The timer keeps to its versions, and adds no restart, shutdown or machine.</p>`;
 
 /**
  * Renders the plan of the active run, or else the latest plan.
@@ -46,39 +48,40 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
   const run = findUnfinishedDisplayedRun(stored);
   if (run !== undefined && (schedule === undefined || schedule === run.state.schedule?.name)) {
     const { plan } = run.state;
-    return markup`<h1>${plan === undefined ? 'The run is checking the machines' : capitalizeSentence(formatPlanSummary(plan, run.earlierRuns))}</h1>
-      <p>This is the plan of the current run. <a href="/">View the run</a></p>${listAuditLines(getRunAudit(run.state)).map((line) => markup`<p class="soft">${capitalizeSentence(line)}</p>`)}
+    return markup`<h1>${plan === undefined ? 'The run is checking the machines' : toSentenceCase(formatPlanSummary(plan, run.earlierRuns))}</h1>
+      <p>This is the plan of the current run. <a href="/">View the run</a></p>${listAuditLines(getRunAudit(run.state)).map((line) => markup`<p class="soft">${toSentenceCase(line)}</p>`)}
       ${plan === undefined ? emptyHtml : markup`${renderTurns(plan, run.earlierRuns)}${renderPlannedPackages(plan)}`}`;
   }
   const checkButton =
     isCheckRunning(data) || isRunStarting(data) ? undefined : { ...checkForUpdatesButton, fields: omitUndefined({ schedule }) };
+  const timer = selectTimerFacts(rootFacts, schedule);
   if (planned === undefined)
     return markup`<h1>There is no current plan${schedule === undefined ? emptyHtml : markup` of schedule ${schedule}`}</h1>
       <p>Check for updates to see what a run would do. The check installs nothing.</p>
-      ${renderStartNotices(data)}
-      ${renderButtons(viewer, checkButton && { ...checkButton, isPrimary: true })}`;
+      <div>${renderStartNotices(data)}${timer.approved === undefined ? emptyHtml : earlierApprovalNote}</div>
+      ${renderButtons(viewer, checkButton && { ...checkButton, isPrimary: true }, createWithdrawButton(data))}`;
   const { plan, digest, findings } = planned;
   const earlierRuns = listDisplayedRuns(stored);
   const { summary, downtime } = describeLatestPlan(planned, stored);
   const blockers = groupBlockingFindings(findings);
-  const timer = selectTimerFacts(rootFacts, schedule);
   const approved = timer.approved?.digest === digest ? timer.approved : undefined;
   const isOutdated = isPlanOutdated(plan, nowMs);
   const when = timer.nextRunAtMs === undefined ? 'the timer' : formatScheduledStart(timer.nextRunAtMs, nowMs);
   const guestsDown = estimateGuestDowntimes(plan, earlierRuns).length;
   const downtimeTile =
-    guestsDown <= maxListedGuests ? { value: capitalizeSentence(downtime) } : { value: pluralize(guestsDown, 'guest'), detail: downtime };
-  return markup`<h1>${capitalizeSentence(summary)}</h1>
+    guestsDown <= maxListedGuests ? { value: toSentenceCase(downtime) } : { value: pluralize(guestsDown, 'guest'), detail: downtime };
+  return markup`<h1>${toSentenceCase(summary)}</h1>
     <p class="soft">Plan <code>${digest}</code>${schedule === undefined ? emptyHtml : markup` of schedule <b>${schedule}</b>`} from ${formatDateTime(plan.takenAtMs)}</p>
     <div>${renderStartNotices(data)}
     ${isOutdated ? markup`<p class="note warn">This plan is ${formatRoughDuration(nowMs - plan.takenAtMs)} old, so other updates may be pending by now.</p>` : emptyHtml}
     ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.${approved.reason === undefined ? emptyHtml : markup` Reason: ${approved.reason}`}</p>`}
-    ${timer.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">An earlier plan is approved. The timer keeps to its versions, and adds no restart, shutdown or machine.</p>`}
+    ${timer.approved === undefined || approved !== undefined ? emptyHtml : earlierApprovalNote}
+    ${listStartHolds(data, schedule).map((hold) => markup`<p class="note warn">${describeDisplayedHold(hold)}</p>`)}
     ${baseline === undefined ? emptyHtml : renderDifferences(baseline, plan, timer.approved !== undefined)}
     ${renderBlockers(blockers)}${renderWarnings(findings)}${renderEndedWorkloads(plan)}${renderBackupJobs(plan)}</div>
     ${isEmptyPlan(plan) ? emptyHtml : renderTiles('phrases', [{ label: 'Guest downtime', ...downtimeTile }])}
-    <div>${renderButtons(viewer, createStartButton(planned, data), createApprovalButton(planned, data), checkButton && { ...checkButton, isPrimary: isOutdated })}
-    ${rootFacts === undefined ? markup`<p class="soft" data-pending>Loading the schedule&hellip;</p>` : emptyHtml}</div>
+    <div>${renderButtons(viewer, createStartButton(planned, data), createApprovalButton(planned, data), createWithdrawButton(data), checkButton && { ...checkButton, isPrimary: isOutdated })}
+    ${rootFacts === undefined ? markup`<p class="soft">The schedule is not known yet.</p>` : emptyHtml}</div>
     ${renderTurns(plan, earlierRuns)}
     ${renderPlannedPackages(plan)}
     ${schedule === undefined ? renderRehearsalForm(data, plan, viewer) : emptyHtml}`;
@@ -86,12 +89,12 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
 
 function renderBackupJobs({ backupJobs }: Plan): SafeHtml {
   if (backupJobs === undefined) return emptyHtml;
-  return markup`<p class="soft">${capitalizeSentence(backupJobsLabel)}: ${backupJobs.map(formatBackupJob).join(', ')}</p>`;
+  return markup`<p class="soft">${toSentenceCase(backupJobsLabel)}: ${backupJobs.map(formatBackupJob).join(', ')}</p>`;
 }
 
 function renderEndedWorkloads({ endedByRestart }: Plan): SafeHtml {
   if (endedByRestart === undefined) return emptyHtml;
-  return markup`<div class="note"><b>${capitalizeSentence(endedWorkloadsLabel)}</b>${endedByRestart.map((ended) => markup`<p>${formatEndedWorkloads(ended)}</p>`)}</div>`;
+  return markup`<div class="note"><b>${toSentenceCase(endedWorkloadsLabel)}</b>${endedByRestart.map((ended) => markup`<p>${formatEndedWorkloads(ended)}</p>`)}</div>`;
 }
 
 /** Returns the findings that block a run. Those that differ only in the machine's name are grouped. */
@@ -109,14 +112,14 @@ export function renderWarnings(findings: readonly Finding[]): SafeHtml {
   if (groups.length === 0) return emptyHtml;
   return markup`<div class="note warn" id="warnings"><b>${pluralize(groups.length, 'warning')}</b>${groups.map(
     (group, index) =>
-      markup`<details class="fold" id="warning-${index}"><summary>${capitalizeSentence(formatFindingTitle(group[0]), [group[0].subject])}${group.length === 1 ? emptyHtml : markup` (and ${group.length - 1} more)`}</summary>${renderFindingDetails(group)}</details>`,
+      markup`<details class="fold" id="warning-${index}"><summary>${toSentenceCase(formatFindingTitle(group[0]), [group[0].subject])}${group.length === 1 ? emptyHtml : markup` (and ${group.length - 1} more)`}</summary>${renderFindingDetails(group)}</details>`,
   )}</div>`;
 }
 
 function renderBlockers(groups: ReturnType<typeof groupSimilarFindings>): SafeHtml {
   if (groups.length === 0) return emptyHtml;
   return markup`<h2>A run cannot start: ${pluralize(groups.length, 'check')} failed</h2>
-    <ul class="machines">${groups.map((group) => markup`<li class="left"><b>${capitalizeSentence(formatFindingTitle(group[0]))}</b> ${renderFindingDetails(group)}</li>`)}</ul>`;
+    <ul class="machines">${groups.map((group) => markup`<li class="left"><b>${toSentenceCase(formatFindingTitle(group[0]))}</b> ${renderFindingDetails(group)}</li>`)}</ul>`;
 }
 
 function renderFindingDetails([{ evidence, advice, fixes }, ...similar]: readonly [Finding, ...Finding[]]): SafeHtml {
@@ -129,10 +132,10 @@ function renderFindingDetails([{ evidence, advice, fixes }, ...similar]: readonl
 export function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
   const { nodePlans, machines = [] } = plan;
   const skippedMachines = plan.skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped));
-  const migrations = describePlannedMigrations(plan.moves).map((text) => markup`<p>${capitalizeSentence(text)}.</p>`);
+  const migrations = describePlannedMigrations(plan.moves).map((text) => markup`<p>${toSentenceCase(text)}.</p>`);
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   return markup`${renderTurnList('Nodes, one at a time', nodePlans.map(describeNodePlan), (node) => estimateNodeUpdateDurationMs({ plan }, node, earlierRuns))}
-    ${stages.map((stage) => renderTurnList(stage === 'machines' ? 'External machines' : capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}
+    ${stages.map((stage) => renderTurnList(stage === 'machines' ? 'External machines' : toSentenceCase(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}
     ${renderTurnList(
       'Hooks',
       (plan.hooks ?? []).map((hook) => ({ machine: hook.name, facts: [describePlannedHook(hook)] })),
@@ -159,7 +162,7 @@ function renderTurnList(
   const lines = all.map(({ machine, facts }) => {
     const ms = getDurationMs(machine);
     const time = ms === undefined ? emptyHtml : markup`<span class="soft">about ${formatRoundedMinutes(ms)}</span>`;
-    return markup`<li><b>${machine}</b>${time}${facts.map((fact) => markup`<p>${renderAdvice(capitalizeSentence(fact))}</p>`)}</li>`;
+    return markup`<li><b>${machine}</b>${time}${facts.map((fact) => markup`<p>${renderAdvice(toSentenceCase(fact))}</p>`)}</li>`;
   });
   const [shown, more] = [lines.slice(0, maxUnfoldedTurns), lines.slice(maxUnfoldedTurns)];
   return markup`<h2>${title}</h2>
@@ -190,7 +193,7 @@ function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { nodePlans }: 
 }
 
 function renderRehearsalResult({ node, result }: NonNullable<WebUiViewData['rehearsal']>): SafeHtml {
-  if (result === undefined) return markup`<p class="note live" data-pending>Rehearsing a run in which ${node} does not come back.</p>`;
+  if (result === undefined) return markup`<p class="note live">Rehearsing a run in which ${node} does not come back.</p>`;
   const texts =
     'refused' in result ? [result.refused, result.evidence ?? '', String(result.advice)] : 'said' in result ? result.said.split('\n') : [];
   return renderNote('warn', `If ${node} does not come back`, ...texts);

@@ -9,7 +9,7 @@ import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts
 import { isPausedForMaintenance } from '../../../engine/journal/drained-node.ts';
 import { formatMovedGuests, formatUndrainCommand, type DrainStatus } from '../../../report/status/drain-status.ts';
 import { formatQuorumStatus } from '../../../report/status/results.ts';
-import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
+import { toSentenceCase } from '../sentence-case.ts';
 import { formatDateTime } from '../../../report/terminal/time-format.ts';
 import { formatAge, renderHeading, renderTiles, type Tile } from '../components.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
@@ -19,7 +19,7 @@ export function renderDrainedNode(state: RunState, drain: DrainStatus, nowMs: nu
   const { cluster, node: ownNode, paused } = state;
   const { node, sinceMs, movedGuests, shutDownGuests } = drain;
   const hasProblem = !isPausedForMaintenance(state);
-  const toSentence = (text: RichText = '') => capitalizeSentence(text, [node]);
+  const toSentence = (text: RichText = '') => toSentenceCase(text, [node]);
   const tiles: readonly Tile[] = [
     { label: 'Moved to other nodes', value: countGuests(movedGuests), detail: formatMovedGuests(drain) },
     {

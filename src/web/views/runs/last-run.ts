@@ -6,7 +6,7 @@ import { summarizeTemporaryChangeNotificationFacts } from '../../../notification
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
 import { formatGuestDowntimes } from '../../../report/run-report/guest-downtime.ts';
 import { formatRunHeadline, formatRunOutcome, listRepairedGuests } from '../../../report/status/results.ts';
-import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
+import { toSentenceCase } from '../sentence-case.ts';
 import type { WebUiStoredData, WebUiViewData } from '../../page-data.ts';
 import { formatAge, type Tone } from '../components.ts';
 import { getRunOutcome, hasRunFailures } from '../../../engine/outcome/outcome.ts';
@@ -34,7 +34,7 @@ export function renderRecentRunResult({ stored, nowMs }: WebUiViewData): SafeHtm
     <ul>${followUps.slice(0, maxListedFollowUps).map((text) => markup`<li>${text}</li>`)}${
       followUps.length > maxListedFollowUps ? markup`<li>And ${followUps.length - maxListedFollowUps} more.</li>` : emptyHtml
     }</ul>
-    <p>Ended ${formatAge(state.lastAtMs, nowMs)}. ${downtime.map((text) => markup`${capitalizeSentence(text)}. `)}<a href="/runs/${state.run}">View the report</a></p></div>`;
+    <p>Ended ${formatAge(state.lastAtMs, nowMs)}. ${downtime.map((text) => markup`${toSentenceCase(text)}. `)}<a href="/runs/${state.run}">View the run</a></p></div>`;
 }
 
 /** A guest that was rolled back and works is no emergency. */

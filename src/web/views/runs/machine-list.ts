@@ -20,7 +20,7 @@ export function renderMachineList(state: RunState, rows: readonly MachineStatusR
     <ol class="machines">
       ${groupSimilarRows(rows).map((group) => (group.length > maxUnfolded ? renderFoldedGroup(group, state) : markup`${group.map((row) => renderMachine(row, state))}`))}
     </ol>
-    <p><a href="/runs/${state.run}">View the report so far</a></p>`;
+    <p><a href="/runs/${state.run}">View the run's failures, logs and report</a></p>`;
 }
 
 /** Groups adjacent machines that are all waiting, or all done with nothing remaining. */

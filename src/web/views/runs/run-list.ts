@@ -1,4 +1,4 @@
-/** Renders the table of runs, newest first, with links to their reports. */
+/** Renders the table of runs, newest first, with links to their pages. */
 import { getRunOutcome, markIfInterrupted } from '../../../engine/outcome/outcome.ts';
 import { isRunOver, type RunState } from '../../../engine/journal/run-state.ts';
 import type { RunOutcome } from '../../../model/run/outcome.ts';
@@ -13,7 +13,7 @@ import { renderBadge, renderSmall, type Tone } from '../components.ts';
 import { describeRunPhase } from '../partial-view.ts';
 import { isPausedByProblem, isRunActive } from './run.ts';
 
-const outcomeTones: Readonly<Record<RunOutcome, Tone>> = {
+export const outcomeTones: Readonly<Record<RunOutcome, Tone>> = {
   running: 'live',
   interrupted: 'bad',
   paused: 'warn',
@@ -32,7 +32,7 @@ interface RunColumns {
 }
 
 export function renderRunList(runs: readonly RunState[], data: WebUiViewData): SafeHtml {
-  return renderTable(runs, data, { status: renderStatus, result: formatRunOutcome, origin: renderOrigin });
+  return renderTable(runs, data, { status: renderStatus, result: describeResult, origin: renderOrigin });
 }
 
 /** A run's success may depend on hidden machines, and its reason is free text that may name them, so neither is shown. */
@@ -56,6 +56,13 @@ function renderTable(runs: readonly RunState[], data: WebUiViewData, { status, r
     <div class="table runs"><table><thead><tr>${headings.map((heading) => markup`<th scope="col">${heading}</th>`)}</tr></thead>
     <tbody>${rows}</tbody></table></div>
     <p class="soft">For older runs, use <code>proxroll history</code></p>`;
+}
+
+/** A run that was cancelled at a pause is known by the cause of that pause. */
+function describeResult(state: RunState): string {
+  const { paused } = state;
+  const isCause = getRunOutcome(state) === 'cancelled' && paused !== undefined && isPausedByProblem(paused);
+  return `${formatRunOutcome(state)}${isCause ? `; it had paused because ${paused.headline}` : ''}`;
 }
 
 function renderStatus(state: RunState): SafeHtml {

@@ -8,7 +8,7 @@ import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts
 import { computeRunProgress, formatCurrentRunActivity, formatMigrationProgress } from '../../../report/status/progress.ts';
 import { formatInterruptedRunHeadline, chooseNodeOrMachineLabel, formatQuorumStatus } from '../../../report/status/results.ts';
 import { formatReasonSuffix } from '../../../report/run-report/audit-lines.ts';
-import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
+import { toSentenceCase } from '../sentence-case.ts';
 import { formatWeekdayDateTime, formatDateTime, formatTimeOfDay, formatWeekdayTime } from '../../../report/terminal/time-format.ts';
 import { buildClusterMap, type ClusterMap } from '../node-cards/cluster-map-data.ts';
 import type { DisplayedRun, WebUiViewData } from '../../page-data.ts';
@@ -23,6 +23,7 @@ import { renderWaitingSchedules } from '../schedules.ts';
 import { renderDrainedNode } from './drained-node.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
 import type { RichText } from '../../../model/text/rich-text.ts';
+import { describePauseCause, renderChangesInPlace } from './run-leftovers.ts';
 
 /**
  * When the node that runs proxroll reboots, the proxroll service stops. The run still counts as active for this long, which gives
@@ -44,11 +45,13 @@ export function renderRunSections(run: DisplayedRun, data: WebUiViewData, viewer
   return {
     now: isLive
       ? renderActiveRun(run, map, data, viewer)
-      : pause === undefined
-        ? renderInterruptedRun(run, map, viewer)
-        : drain === undefined
-          ? renderPausedRun(run, pause, map, data, viewer)
-          : renderDrainedNode(state, drain, data.nowMs),
+      : isBeingCancelled(state, data)
+        ? renderCancellation(run, data)
+        : pause === undefined
+          ? renderInterruptedRun(run, map, viewer)
+          : drain === undefined
+            ? renderPausedRun(run, pause, map, data, viewer)
+            : renderDrainedNode(state, drain, data.nowMs),
     cluster: cache('cluster', `${isLive} ${isBack}`, () => renderClusterMap(map, state, rows, isLive)),
     machines: cache('machines', '', () => renderMachineList(state, rows)),
     events: cache('events', '', () => renderEvents(run)),
@@ -59,6 +62,20 @@ export function renderRunSections(run: DisplayedRun, data: WebUiViewData, viewer
 /** Returns false if the run is paused or was interrupted. */
 export function isRunActive(state: RunState, { isServiceActive, nowMs }: WebUiViewData): boolean {
   return state.phase === 'running' && (isServiceActive || nowMs - (findOwnRebootStart(state) ?? -Infinity) < ownRebootGraceMs);
+}
+
+/** A paused run stays paused in its journal until it has undone its changes, which takes long if a node does not answer. */
+export function isBeingCancelled({ phase }: RunState, { isServiceActive, rootFacts, summary }: WebUiViewData): boolean {
+  return (
+    phase === 'paused' && isServiceActive && (rootFacts === undefined ? summary?.isCancelling === true : rootFacts.asked?.wish === 'cancel')
+  );
+}
+
+function renderCancellation({ state }: DisplayedRun, { rootFacts }: WebUiViewData): SafeHtml {
+  const by = rootFacts?.asked?.by;
+  const subtitle = `${by === undefined ? '' : `Requested by ${by}. `}It is undoing its temporary changes, which can take long if a node does not answer.`;
+  return markup`${renderHeading({ tone: 'live', status: 'cancelling', context: describeOrigin(state), title: 'The run is being cancelled', subtitle })}
+    ${renderChangesInPlace(state)}`;
 }
 
 function findOwnRebootStart({ steps, node }: RunState): number | undefined {
@@ -79,8 +96,7 @@ function renderActiveRun(run: DisplayedRun, map: ClusterMap, data: WebUiViewData
   const { nowMs, stored } = data;
   const progress = stored.cache('progress', Math.floor(nowMs / estimateTtlMs), () => computeRunProgress(state, rows, nowMs, earlierRuns));
   const request = findPendingControlRequest(data, state);
-  const current = (state.plan && rows.find(({ status }) => status === 'working')?.machine) ?? 'this step';
-  const pauseButton: Button = { action: 'pause', label: `Pause after ${current}`, fields: { run: state.run } };
+  const pauseButton: Button = { action: 'pause', label: 'Pause between machines', fields: { run: state.run } };
   const buttons =
     request?.wish === 'cancel'
       ? emptyHtml
@@ -105,7 +121,7 @@ function renderActiveRun(run: DisplayedRun, map: ClusterMap, data: WebUiViewData
     <progress max="${Math.max(1, progress.steps)}" value="${progress.stepsDone}" aria-label="Steps done"></progress>
     <p class="activity">${activity}</p>
     ${renderTiles('phrases', tiles)}
-    ${request === undefined ? emptyHtml : markup`<p class="note warn">${request.wish === 'pause' ? `The run will pause after ${current}` : 'The run is being cancelled'}${request.by === undefined ? emptyHtml : markup` (requested by ${request.by})`}.</p>`}
+    ${request === undefined ? emptyHtml : markup`<p class="note warn">${request.wish === 'pause' ? 'The run will pause at its next safe point' : 'The run is being cancelled'}${request.by === undefined ? emptyHtml : markup` (requested by ${request.by})`}.</p>`}
     ${isOwnNodeBack(state, data) ? emptyHtml : renderOwnRebootNotice(run)}${renderOtherNodeLinks(data)}${renderWaitingSchedules(data, false)}`;
 }
 
@@ -117,7 +133,8 @@ function renderPausedRun(run: DisplayedRun, pause: RecordedPause, map: ClusterMa
   const { state } = run;
   const { atMs, by, code } = pause;
   const current = data.rootFacts?.windowWait ?? data.rootFacts?.silentNode;
-  const { headline, evidence, advice } = current?.atMs === atMs ? { ...pause, ...current } : pause;
+  const shown = current?.atMs === atMs ? { ...pause, ...current } : pause;
+  const { headline, advice } = shown;
   const wasRequested = code === 'asked';
   const isProblem = isPausedByProblem(pause);
   const outages = summarizeOutages(`Down as of ${formatTimeOfDay(atMs)}`, map, state);
@@ -128,14 +145,31 @@ function renderPausedRun(run: DisplayedRun, pause: RecordedPause, map: ClusterMa
     title: String(wasRequested ? 'The run is paused' : toSentence(headline, run)),
     explanation: wasRequested
       ? emptyHtml
-      : markup`<p>${toSentence(evidence, run)}</p><p class="advice">${renderAdvice(toSentence(advice, run))}</p><p>${renderManualLink(code)}</p>`,
-    buttons: renderButtons(viewer, createResumeButton(state, pause, data), createCancelButton(state)),
+      : markup`<p>${describePauseCause(state, shown)}</p><p class="advice">${renderAdvice(toSentence(advice, run))}</p><p>${renderManualLink(code)}</p>`,
+    buttons: renderButtons(viewer, createAcceptButton(state, pause), createResumeButton(state, pause, data), createCancelButton(state)),
   })}
-    ${renderTiles('phrases', [outages, summarizeUrgency(pause, outages.tone !== undefined), { label: 'Progress', value: formatProgress(run) }])}${renderWaitingSchedules(data, true)}`;
+    ${renderTiles('phrases', [outages, summarizeUrgency(pause, outages.tone !== undefined), { label: 'Progress', value: formatProgress(run) }])}${renderChangesInPlace(state)}${renderWaitingSchedules(data, true)}`;
 }
 
-function createResumeButton({ run }: RunState, { code, atMs }: RecordedPause, data: WebUiViewData): Button {
+function createAcceptButton({ run }: RunState, { atMs, acceptable = [] }: RecordedPause): Button | undefined {
+  if (acceptable.length === 0) return undefined;
+  return {
+    action: 'resume',
+    label: 'Accept and resume',
+    fields: { run, pausedAtMs: String(atMs), accept: 'yes' },
+    confirmation: {
+      question: 'Accept this for the rest of the run?',
+      consequences: [...acceptable.map(({ id, headline }) => `${id}: ${headline}`), "The run's report will name you."],
+      label: 'Accept and resume the run',
+      isDestructive: true,
+    },
+  };
+}
+
+function createResumeButton({ run }: RunState, { code, atMs, acceptable = [] }: RecordedPause, data: WebUiViewData): Button {
   const fields = { run, pausedAtMs: String(atMs) };
+  // Without the acceptance, the run pauses again unless the cause has gone.
+  if (acceptable.length > 0) return { action: 'resume', label: 'Check again', fields };
   const nextWindowAtMs = code === 'window.closed' ? findNextWindowOpening(data) : undefined;
   if (nextWindowAtMs === undefined) return { action: 'resume', label: 'Resume', fields, isPrimary: code !== 'window.closed' };
   return {
@@ -171,7 +205,7 @@ function renderInterruptedRun(run: DisplayedRun, map: ClusterMap, viewer: WebUiU
     subtitle: 'Resume the run to continue where it stopped.',
     buttons: renderButtons(viewer, resume, createCancelButton(state)),
   })}
-    ${renderTiles('phrases', [outages, buildActionTile(outages.tone !== undefined, 'the proxroll service is not running'), { label: 'Progress', value: formatProgress(run) }])}`;
+    ${renderTiles('phrases', [outages, buildActionTile(outages.tone !== undefined, 'the proxroll service is not running'), { label: 'Progress', value: formatProgress(run) }])}${renderChangesInPlace(state)}`;
 }
 
 function summarizeOutages(label: string, { rebootingNodes, restartingMachines, guests }: ClusterMap, { steps, phase }: RunState): Tile {
@@ -198,10 +232,10 @@ function summarizeUrgency({ code, votes }: RecordedPause, isAnythingDown: boolea
 }
 
 function buildActionTile(isUrgent: boolean, detail: string): Tile {
-  return { label: 'Action needed', value: isUrgent ? 'Now' : 'Yes, but not urgently', detail, tone: isUrgent ? 'bad' : 'warn' };
+  return { label: 'Action needed', value: isUrgent ? 'Now' : 'Yes', detail, tone: isUrgent ? 'bad' : 'warn' };
 }
 
-function describeOrigin({ cluster, beganAtMs, by, reason, schedule }: RunState): string {
+export function describeOrigin({ cluster, beganAtMs, by, reason, schedule }: RunState): string {
   return `${cluster}, ${schedule === undefined ? '' : `schedule ${schedule.name}, `}started ${formatWeekdayTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}${formatReasonSuffix(reason)}`;
 }
 
@@ -237,7 +271,7 @@ function renderOtherNodeLinks({ rootFacts }: WebUiViewData): SafeHtml {
 
 /** Capitalizes a text unless it starts with the name of a machine or of the timer. */
 function toSentence(text: RichText, { rows }: DisplayedRun): RichText {
-  return capitalizeSentence(text, ['proxroll.timer', ...rows.map(({ machine }) => machine)]);
+  return toSentenceCase(text, ['proxroll.timer', ...rows.map(({ machine }) => machine)]);
 }
 
 function renderEvents({ recentLog }: DisplayedRun): SafeHtml {

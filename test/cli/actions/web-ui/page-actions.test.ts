@@ -213,7 +213,7 @@ test('pauses a run between two nodes and stops it from the page', async () => {
     [run] = await service.disk.open().list('runs');
   }
   assert.ok(run);
-  assert.match(JSON.stringify(await service.wishes({ wish: 'pause', run })), /will pause once the current node is finished/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'pause', run })), /will pause before it begins with another machine/);
   await service.ends();
   assert.match(service.log, /asked to pause/);
   assert.match(JSON.stringify(await service.wishes({ wish: 'cancel', run })), /is being cancelled/);
@@ -228,7 +228,7 @@ test('shows an approved plan with its name and next start, and approves only pla
   assert.match(refusal(await service.wishes({ wish: 'approve', plan: '0123456789ab' })), /nothing was approved: there is no plan/);
   assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /the timer is off/);
   service.nextStartMs = Math.ceil(service.clock.now()) + 3_600_000;
-  assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The plan is approved, and the timer will run it at \d/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The plan is approved for the scheduled run at \d/);
   const facts = async (): Promise<Partial<WebUiRootOnlyData>> => {
     const answer = await service.wishes({ wish: 'facts' }, { '/': auditor });
     return 'facts' in answer ? answer.facts : {};
@@ -243,12 +243,13 @@ test('sets and releases a hold as the user, lists it with node holds, and keeps 
   const service = await make();
   await service.wishes({ wish: 'hold' });
   await service.calls(['hold', 'pve2', '--reason', 'new disk']);
-  const answer = await service.wishes({ wish: 'facts' });
-  assert.match('facts' in answer ? answer.facts.holds.join('\n') : '', /cluster.*by anna@pam[^]*pve2.*new disk/);
-  assert.equal('facts' in answer && answer.facts.isClusterOnHold, true);
+  const listHolds = async () => {
+    const answer = await service.wishes({ wish: 'facts' });
+    return 'facts' in answer ? answer.facts.holds.map(({ text }) => text) : [];
+  };
+  assert.deepEqual(await listHolds(), ['the cluster is on hold with no end (by anna@pam)', 'pve2 is on hold with no end (new disk)']);
   assert.deepEqual(await service.wishes({ wish: 'unhold' }), { said: 'The hold was released' });
-  const withNodeHold = await service.wishes({ wish: 'facts' });
-  assert.equal('facts' in withNodeHold && withNodeHold.facts.isClusterOnHold, false);
+  assert.deepEqual(await listHolds(), ['pve2 is on hold with no end (new disk)']);
   service.world.node('pve1').files.set(clusterHoldPath, 'moving house\n');
   for (const wish of ['hold', 'unhold'] as const)
     assert.match(refusal(await service.wishes({ wish })), /hold file was created manually, so it was not changed/);

@@ -1,0 +1,29 @@
+/** Tells the web server what only root can read. Each new summary also makes it ask the root helper again, so that no page shows an old fact. */
+import { summarizeSchedules } from '../../../web/status-api/schedule-summary.ts';
+import type { CliActions } from '../../interfaces.ts';
+import { findOrphanedDrain } from '../../orphaned-drain.ts';
+import { describeNextScheduledRun } from '../../schedule.ts';
+import { addSilentTimer, readScheduleForecasts } from '../../service/timer-outlook.ts';
+import type { CliSession } from '../../session.ts';
+import { explainError } from '../../errors/error-messages.ts';
+
+export async function saveWebUiSummary(session: CliSession, actions: CliActions): Promise<void> {
+  const schedules = await readScheduleForecasts(actions);
+  const hasOrphanedDrain = (await findOrphanedDrain(session, actions)) !== undefined;
+  const summary = summarizeSchedules(schedules, await actions.readOpenProblems(), hasOrphanedDrain, session.environment.clock.now());
+  const { failingSchedules } = addSilentTimer(summary, await describeNextScheduledRun(session), await actions.isServiceActive());
+  const isCancelling = (await actions.readControlRequest())?.wish === 'cancel';
+  await actions.saveScheduleSummary({ ...summary, failingSchedules, isCancelling });
+}
+
+/** Renews the summary if the web UI is on. The command has done its work by then, so a failure here is only reported. */
+export async function publishChange(session: CliSession): Promise<void> {
+  try {
+    const actions = await session.connectWithoutSecrets();
+    if (await actions.hasScheduleSummary()) await saveWebUiSummary(session, actions);
+  } catch (error) {
+    // Commands that control a run work with an invalid configuration, which has its own messages.
+    if ('config' in (await session.environment.readConfig(session.globals)))
+      session.printNotice(`proxroll: the web UI may show this late: ${explainError(error).headline}`);
+  }
+}

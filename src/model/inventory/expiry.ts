@@ -1,0 +1,26 @@
+/** Ends the holds and dismissals whose date has passed, because the stored files only learn of that at the next refresh. */
+import type { MachineProblem } from '../records/open-problems.ts';
+import type { Inventory, InventoryRow } from './inventory.ts';
+
+export function releaseExpiredHolds(inventory: Inventory, nowMs: number): Inventory {
+  const isExpired = ({ hold }: InventoryRow): boolean => (hold?.untilMs ?? Infinity) <= nowMs;
+  return inventory.rows.some(isExpired)
+    ? { ...inventory, rows: inventory.rows.map((row) => (isExpired(row) ? releaseHold(row) : row)) }
+    : inventory;
+}
+
+/** The hold was the reason for the skip. The next refresh finds any other. */
+export function releaseHold({ hold: _hold, skipReason: _reason, ...row }: InventoryRow): InventoryRow {
+  return row;
+}
+
+/** A choice is listed only while it is dismissed. */
+export function endExpiredDismissals(problems: readonly MachineProblem[], nowMs: number): readonly MachineProblem[] {
+  const isExpired = ({ dismissal }: MachineProblem): boolean => (dismissal?.untilMs ?? Infinity) <= nowMs;
+  if (!problems.some(isExpired)) return problems;
+  return problems.flatMap((problem) => {
+    const { dismissal: _dismissal, ...open } = problem;
+    if (!isExpired(problem)) return problem;
+    return problem.facts?.isChoice === true ? [] : open;
+  });
+}
