@@ -1,6 +1,6 @@
 /** The entry point of the CLI. It connects the commands to the real adapters, the environment, the arguments and signals. */
 import { existsSync } from 'node:fs';
-import { appendFile, readFile, stat, writeFile } from 'node:fs/promises';
+import { readFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { readFileUpTo } from './adapters/files/bounded-file.ts';
@@ -95,7 +95,8 @@ const environment: CliEnvironment = {
   openLocalShell: async () => (await import('./adapters/shell/local-shell.ts')).createLocalShell({ clock }),
   readText: (file) => readTextFile(file, maxNamedFileBytes),
   writeText: (file, text) => writeFile(file, redactor.redact(text)),
-  appendText: (file, text) => appendFile(file, text),
+  appendText: (file, text) => rewriteFile(file, (bytes) => Buffer.concat([bytes, Buffer.from(text)])),
+  rewriteFile,
   writeBytes: (file, bytes) => writeFile(file, bytes, { mode: 0o600 }),
   upgradeInstallation,
   page: {
@@ -137,6 +138,10 @@ process.stdout.write('', () => {
 
 async function readTextFile(file: string, maxBytes = maxConfigBytes): Promise<string> {
   return decodeTextFile(await readFileUpTo(file, maxBytes));
+}
+
+async function rewriteFile(file: string, change: (bytes: Uint8Array) => Uint8Array, mode?: number): Promise<void> {
+  await (await import('./adapters/files/owners-file.ts')).rewriteOwnersFile(file, change, mode);
 }
 
 /** A file that was given with `-c` is only converted as it is read. */

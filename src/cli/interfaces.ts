@@ -50,7 +50,7 @@ import type { DismissalResult } from '../report/status/dismissal-text.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import type { ConfigFileText } from './config-suggest/addition.ts';
-import type { SetupChoices } from './config-suggest/setup-choices.ts';
+import type { SetupActions } from './setup/setup-actions.ts';
 import type { SiteSurvey } from './config-suggest/site-survey.ts';
 import type { ConfigSuggestion } from './config-suggest/suggest-config.ts';
 import type { RebootReadiness } from '../stages/pve/preflight-checks/reboot-readiness.ts';
@@ -123,6 +123,12 @@ export interface CliEnvironment {
   writeText(file: string, text: string): Promise<void>;
   /** Appends to a text file, creating it if necessary. Rejects with a Node.js system error if that fails. */
   appendText(file: string, text: string): Promise<void>;
+  /**
+   * Replaces a file's bytes in one step, or creates it with this mode. It is missing in the demo.
+   *
+   * @param change - Gets no bytes if the file does not exist.
+   */
+  readonly rewriteFile?: (file: string, change: (bytes: Uint8Array) => Uint8Array, mode?: number) => Promise<void>;
   /** Converts the files that an upgrade of proxroll has left, and returns their names. */
   upgradeInstallation?(globals: GlobalCliOptions): Promise<readonly string[]>;
   /** Writes a binary file that only its owner can read. Rejects with a Node.js system error if that fails. */
@@ -157,7 +163,7 @@ export interface DemoOptions {
   readonly speed: number;
 }
 
-export interface CliActions {
+export interface CliActions extends SetupActions {
   /** Runs the preflight checks. The plan covers the targets, or else only the nodes. The package lists are not refreshed first. */
   check(): Promise<PlanResult>;
   /** Adds what would prevent a later reboot to the result of `check`. Returns `undefined` if there is nothing to predict. */
@@ -429,7 +435,7 @@ export interface CliActions {
   /** Reads the cluster and its guests for a suggestion, without changing anything. */
   surveySite(existing: ConfigFileText): Promise<SiteSurvey>;
   /** Suggests the settings that the configuration file lacks, without changing anything. */
-  suggestConfig(survey: SiteSurvey, choices?: SetupChoices): Promise<ConfigSuggestion>;
+  suggestConfig(survey: SiteSurvey): Promise<ConfigSuggestion>;
   /** Stores which guests this configuration names, so that a later deletion is not taken for a typo. */
   rememberNamedGuests(cluster: ClusterState, config: Config): Promise<void>;
   /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */

@@ -27,7 +27,7 @@ const helps: readonly [argv: string, text: string][] = [
 
     Patch nodes and guests:
       setup                  answer a few questions, and turn the timer on; repeat
-                             it to add new guests
+                             it to change an answer or add guests
       status                 show whether all is well, and the current or last run
       updates [machine]      show the pending updates of every node, guest and
                              machine, worst first

@@ -8,7 +8,7 @@ import { container, SetupSite } from './setup/setup-site.ts';
 
 async function setUpServer(count: number, ...others: readonly GuestSpec[]) {
   const site = await SetupSite.create([...Array.from({ length: count }, (_, index) => container(`application${index}`)), ...others]);
-  assert.equal((await site.setUp(['', 'y', ''])).exit, 0);
+  assert.equal((await site.setUp(['', 'y', '', ''])).exit, 0);
   const { program } = site;
   new Repositories(program.world).publishSecurityFix('libssl3t64');
   const print = async (...argv: readonly string[]): Promise<string> => (await program.calls(argv)).out;

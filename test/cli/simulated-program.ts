@@ -425,6 +425,10 @@ export class SimulatedProgram {
       openLocalShell: () => Promise.reject(new Error('no local shell in this test')),
       readText: (file) => Promise.resolve(this.written.get(file)?.toString() ?? this.#config),
       appendText: (_file, text) => Promise.resolve(void (this.#config += text)),
+      rewriteFile: async (file, change) => {
+        if (file === configFile) this.#config = Buffer.from(change(Buffer.from(this.#config))).toString();
+        else this.written.set(file, Buffer.from(change(Buffer.from(this.written.get(file) ?? ''))));
+      },
       writeText: (file, text) => Promise.resolve(void this.written.set(file, redactor.redact(text))),
       writeBytes: (file, bytes) => Promise.resolve(void this.written.set(file, bytes)),
       demo: () => Promise.reject(new Error('no demo here')),

@@ -108,6 +108,7 @@ test('only the places where stored data comes in call src/upgrade/', () => {
     'sim/operator/interpret.ts',
     'sim/rehearsal/rehearse.ts',
     'src/cli/actions/inventory-actions.ts',
+    'src/cli/setup/owned-lines.ts',
     'src/clients/proxmox/cluster/rejections.ts',
     'src/config/load.ts',
     'src/connect.ts',

@@ -14,20 +14,25 @@ export type EarlierSuggestions =
   | { readonly kind: 'none' }
   /** The file has a suggestion without a record, or has lost its comments. Any guest may have been declined. */
   | { readonly kind: 'unrecorded' }
-  /** The keys are the guests and groups that were offered, and the answers to `proxroll setup`. */
+  /** The keys are the guests and groups that were offered. */
   | { readonly kind: 'recorded'; readonly keys: readonly string[] };
 
-export function findEarlierSuggestions(text: string, { schedules }: Pick<Config, 'schedules'>): EarlierSuggestions {
+/** @param offeredBySetup - Setup keeps its record in the state folder. */
+export function findEarlierSuggestions(
+  text: string,
+  { schedules }: Pick<Config, 'schedules'>,
+  offeredBySetup?: readonly string[],
+): EarlierSuggestions {
   const lines = text.split('\n').map((line) => line.trim());
   const records = lines.filter((line) => line.startsWith(recordPrefix));
-  if (records.length > 0)
-    return { kind: 'recorded', keys: records.flatMap((line) => line.slice(recordPrefix.length).match(/[^\s,]+/g) ?? []) };
+  const keys = records.flatMap((line) => line.slice(recordPrefix.length).match(/[^\s,]+/g) ?? []);
+  if (records.length > 0 || offeredBySetup !== undefined) return { kind: 'recorded', keys: [...keys, ...(offeredBySetup ?? [])] };
   const isSetUp = lines.includes(suggestionHeading) || ['nightly', 'weekly', 'monthly'].some((name) => Object.hasOwn(schedules, name));
   return { kind: isSetUp ? 'unrecorded' : 'none' };
 }
 
-/** What a key says about its guest: that its line was written, that the owner said no, or that its application was offered. */
-export type GuestRecord = '' | 'no-' | 'application-';
+/** What a key says about its guest: that its line was written, or that the owner said no. */
+export type GuestRecord = '' | 'no-';
 
 /** Returns a key such as `105/3fa2c1`. The second part tells the guest from a later one with the same VMID. */
 export function getGuestKey(guest: GuestFacts, record: GuestRecord = ''): string {

@@ -6,9 +6,9 @@ import type { Runtime } from '../../engine/context/runtime.ts';
 import { readWorkloads, workloadQueries } from '../../engine/health/read-workloads.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestListRow } from '../../model/guests/guest.ts';
-import { listOutsideData } from '../../model/guests/outside-data.ts';
-import { listVolumeSharers } from '../../model/guests/shared-volumes.ts';
 import { listKnownWorkloads } from '../../model/health/workload.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { fuseMountsQuery } from '../../stages/os-patching/clients/container-mounts.ts';
@@ -22,14 +22,15 @@ import { findFreezeHazard } from '../../stages/os-patching/snapshots/freeze-haza
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../../stages/os-patching/machine/machine.ts';
 import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapshot-support.ts';
 import type { DataServer } from '../../model/database-detection/data-servers.ts';
-import { dataServerQueries, identifyDataServer, listShares, shareQueries } from '../../stages/os-patching/health/data-servers.ts';
-import { listUnsavedVolumes, predictRollbackSave } from '../../stages/os-patching/saved-state/plan-save.ts';
+import { dataServerQueries, identifyDataServer } from '../../stages/os-patching/health/data-servers.ts';
 import { listTightStorages } from '../../stages/os-patching/storage/backup-size.ts';
 import { findApplicationRecipe, type RecipeSuggestion } from './recipe-detection.ts';
 
 export interface GuestProfile {
   readonly guest: GuestFacts;
   readonly isPatchable: boolean;
+  /** Why it cannot be patched now. */
+  readonly obstacle?: SkipReason | undefined;
   /** It is missing if the guest is stopped or cannot be entered. */
   readonly inside?: {
     readonly canSnapshot: boolean;
@@ -37,10 +38,6 @@ export interface GuestProfile {
     readonly tightStorages: readonly string[];
     readonly mayHangIfFrozen: boolean;
     readonly dataServer: DataServer | 'unknown' | undefined;
-    readonly hasOutsideData: boolean;
-    readonly sharesVolume: boolean;
-    /** What its save before a rollback needs. It is `impossible` if that is a backup, which would lack a volume. */
-    readonly save: 'quick' | 'backup' | 'impossible';
     readonly appliance: string | undefined;
     readonly recipe: RecipeSuggestion | undefined;
   };
@@ -56,13 +53,14 @@ export function readGuestProfiles(
   cluster: ClusterState,
   runtime: Runtime,
 ): Promise<readonly GuestProfile[]> {
-  const readProfile = async (guest: GuestFacts, { system, why }: GuestListRow): Promise<GuestProfile> => {
-    if (system === undefined) return { guest, isPatchable: false };
+  const readProfile = async (guest: GuestFacts, { system, why, remedy }: GuestListRow): Promise<GuestProfile> => {
+    const obstacle = why === undefined ? undefined : { why, ...omitUndefined({ remedy }) };
+    if (system === undefined) return { guest, isPatchable: false, obstacle };
     try {
-      return { guest, isPatchable: why === undefined, inside: await readInside(guest, cluster, runtime) };
+      return { guest, isPatchable: why === undefined, obstacle, inside: await readInside(guest, cluster, runtime) };
     } catch (error) {
       if (!(error instanceof ShellError)) throw error;
-      return { guest, isPatchable: false };
+      return { guest, isPatchable: false, obstacle: { why: error.message } };
     }
   };
   const guests = valueOrDefault(cluster.guests, []);
@@ -73,12 +71,11 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
   const machine = guestToMachine(guest, runtime.config);
   const withSnapshot: MachineToPatch = { ...machine, settings: { ...machine.settings, snapshot: true } };
   const hostShell = { shell: runtime.ports.shell, host: getMachineConnectionTarget(machine, cluster, runtime.config) };
-  const { system, marks, programs, listeners, fuseMounts, mounts, fstab, ...first } = await runQueries(hostShell, {
+  const { system, marks, programs, listeners, fuseMounts, ...first } = await runQueries(hostShell, {
     ...workloadQueries,
     system: osReleaseQuery,
     marks: applianceDetectionFilesQuery,
     ...dataServerQueries,
-    ...shareQueries,
     fuseMounts: fuseMountsQuery,
   });
   const reading = await readWorkloads(hostShell, first);
@@ -91,23 +88,11 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
     tightStorages: await listTightStorages(guest, cluster, runtime),
     mayHangIfFrozen: freezeHazard !== undefined,
     dataServer: identifyDataServer(reading, { programs, listeners }) ?? (isComplete ? undefined : 'unknown'),
-    hasOutsideData: listOutsideData(guest, listShares({ mounts, fstab })).length > 0,
-    sharesVolume: listVolumeSharers(guest, cluster).length > 0,
-    save: await predictSave(guest, cluster, runtime),
     appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,
     recipe:
       (system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined) ??
       (await findApplicationRecipe(services, first.docker.known && valueOrDefault(first.docker.value, []).length > 0, hostShell)),
   };
-}
-
-async function predictSave(
-  guest: GuestFacts,
-  cluster: ClusterState,
-  runtime: Runtime,
-): Promise<NonNullable<GuestProfile['inside']>['save']> {
-  if ((await predictRollbackSave(guest, { backup: false }, cluster, runtime)).kind !== 'none') return 'quick';
-  return guest.config.known && listUnsavedVolumes(guest.kind, guest.config.value).length === 0 ? 'backup' : 'impossible';
 }
 
 function suggestSystemRecipe(machine: MachineToPatch, system: OsRelease): RecipeSuggestion | undefined {

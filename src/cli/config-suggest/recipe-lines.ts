@@ -5,37 +5,19 @@ import type { GuestFacts } from '../../model/guests/guest.ts';
 import { isSelected } from './guest-groups.ts';
 import { addNote, findNameKey, formatEnrolmentLine, formatGuestEntry } from './guest-lines.ts';
 import { getSystemRecipe, type GuestProfile } from './guest-profile.ts';
-import { communityScriptsRecipe, type Application, type RecipeSuggestion } from './recipe-detection.ts';
+import { communityScriptsRecipe, type RecipeSuggestion } from './recipe-detection.ts';
 import type { SiteFacts } from './snapshot-or-backup.ts';
 import { formatEntry } from './yaml-text.ts';
 
-export interface FoundApplication {
-  readonly guest: GuestFacts;
-  readonly application: Application;
-  readonly line: string;
-}
-
-/** Each guest gets its own line, because an entry for the tag would also enrol the VMs and the unpatched containers that have it. */
-export function listApplications(profiles: readonly GuestProfile[], site: SiteFacts): readonly FoundApplication[] {
-  return profiles.flatMap(({ guest, inside, isPatchable }) => {
-    const recipe = inside?.recipe ?? (isFromCommunityScript(guest) ? communityScriptsRecipe : undefined);
-    if (recipe?.application === undefined || !isPatchable || !isSelected(guest, site.config)) return [];
-    const line = formatRecipeLine(guest, recipe, site);
-    return line === undefined ? [] : [{ guest, application: recipe.application, line }];
-  });
-}
-
-/** @param kinds - `systems` leaves out the applications. */
-export function suggestCommentedRecipes(candidates: readonly GuestProfile[], site: SiteFacts, kinds: 'all' | 'systems'): readonly string[] {
+export function suggestCommentedRecipes(candidates: readonly GuestProfile[], site: SiteFacts): readonly string[] {
   const own = candidates.flatMap((profile) => {
     const { guest, inside: { recipe } = {} } = profile;
-    if (recipe === undefined || (kinds === 'systems' && recipe.application !== undefined)) return [];
+    if (recipe === undefined) return [];
     if (isSelected(guest, site.config)) return formatRecipeLine(guest, recipe, site) ?? [];
     return getSystemRecipe(profile) === undefined ? [] : formatEnrolmentLine(profile, site);
   });
   const tag = 'tag:community-script';
   const hasScripts =
-    kinds === 'all' &&
     candidates.some(({ guest }) => isFromCommunityScript(guest) && lacksUpdate(guest, site)) &&
     !Object.keys(site.config.guests.patch).some((key) => isSameTag(key, tag));
   const lines = [...own, ...(hasScripts ? [addNote(formatEntry(tag, communityScriptsRecipe.settings), communityScriptsRecipe.note)] : [])];
@@ -43,7 +25,7 @@ export function suggestCommentedRecipes(candidates: readonly GuestProfile[], sit
   return ['# To update these applications too, uncomment their lines; see docs/guest-updates.md.', ...lines.map((line) => `# ${line}`)];
 }
 
-function isFromCommunityScript(guest: GuestFacts): boolean {
+export function isFromCommunityScript(guest: GuestFacts): boolean {
   return guest.kind === 'lxc' && hasTag(guest, 'community-script');
 }
 

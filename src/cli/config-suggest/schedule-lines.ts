@@ -49,8 +49,7 @@ export function suggestSchedules(
     const entries = wanted.nodes ? [formatEntry('in-window', [starts])] : ownRuns;
     return formatSection('schedules', ['# Runs start when your maintenance windows open.', ...entries]);
   }
-  const windowHours = Math.min(12, Math.max(4, cluster.nodes.length));
-  const { hour, isClear } = chooseStartHour(jobs, 1 + windowHours, config.time_zone);
+  const { hour, isClear, windowHours } = chooseNight({ cluster, config, jobs });
   const [night, opens, closes] = [hour, hour + 1, hour + 1 + windowHours].map((one) => `${`${one % 24}`.padStart(2, '0')}:00`);
   const { isMonthly, limitsNights } = chooseNodeRhythm({ cluster, config });
   const limits = limitsNights && wanted.nodes ? ['upgrade: security'] : [];
@@ -75,6 +74,16 @@ export function suggestSchedules(
     ...(backupServers.length > 0 && !joinsNightly ? [ownRun] : []),
     ...(wanted.nodes ? nodeRun : []),
   ]);
+}
+
+/** The guests' run starts at `hour`, and the window of the nodes opens an hour later. */
+export function chooseNight({ cluster, config, jobs }: Omit<SiteFacts, 'restrictions'>): {
+  readonly hour: number;
+  readonly isClear: boolean;
+  readonly windowHours: number;
+} {
+  const windowHours = Math.min(12, Math.max(4, cluster.nodes.length));
+  return { ...chooseStartHour(jobs, 1 + windowHours, config.time_zone), windowHours };
 }
 
 /** A window such as `sat,sun 04:00-08:00` names its days as a schedule does. */

@@ -1,5 +1,5 @@
 /**
- * Builds what `proxroll setup` appends to the configuration, and what `proxroll config suggest` prints. It has only what the file lacks: the
+ * Builds what `proxroll config suggest` prints, and the guests' lines of `proxroll setup`. It has only what the file lacks: the
  * owner's settings and comments then stay as they are, and their secrets are never printed. A repeated suggestion has only what is new.
  */
 import { listSelectingKeys } from '../../config/guest-patching.ts';
@@ -12,28 +12,19 @@ import { valueOrDefault } from '../../model/query-result.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
-import { formatAddition, parseWithAddition, type Paragraph } from './addition.ts';
+import { formatAddition, parseWithAddition, type ConfigFileText, type Paragraph } from './addition.ts';
 import { listNewBackupServers, suggestBackupServers } from './backup-server-lines.ts';
 import { staysAtRisk } from './database-rollback-risk.ts';
-import { formatOfferedKeys, getGuestKey, isRecorded, type EarlierSuggestions } from './earlier-suggestions.ts';
+import { formatOfferedKeys, getGuestKey } from './earlier-suggestions.ts';
 import { isSelected } from './guest-groups.ts';
 import { suggestAllGuests, suggestSingleGuests } from './guest-lines.ts';
 import { readGuestProfiles } from './guest-profile.ts';
 import { listObstacles, suggestAgainstObstacle } from './obstacle-lines.ts';
-import { listApplications, suggestCommentedRecipes, type FoundApplication } from './recipe-lines.ts';
+import { suggestCommentedRecipes } from './recipe-lines.ts';
 import { suggestSchedules, type WantedSchedules } from './schedule-lines.ts';
-import {
-  answerKeys,
-  hasDeclinedAllGuests,
-  lacksGuestSchedule,
-  reopenDeclinedGuests,
-  wasAnswered,
-  type SetupChoices,
-} from './setup-choices.ts';
 import { readJobs, readRestrictions, type SiteSurvey } from './site-survey.ts';
 import { describeUnreadFacts } from './unread-facts.ts';
 import { formatComment, formatSection } from './yaml-text.ts';
-import { setupHeading } from '../../config/suggested-lines.ts';
 
 export interface ConfigSuggestion {
   /** The text to append. It is empty if there is nothing to suggest. */
@@ -46,30 +37,39 @@ export interface ConfigSuggestion {
   readonly guestsAtRisk: readonly GuestFacts[];
 }
 
-/**
- * @param choices - The answers to `proxroll setup`. Without them, everything is suggested, and the recipes are comments.
- * @throws CommandRefusedError if the file is written in a way that allows no additions.
- */
-export async function suggestConfig(runtime: Runtime, survey: SiteSurvey, choices?: SetupChoices): Promise<ConfigSuggestion> {
-  const { paragraphs: initial, notes } = suggestParagraphs(survey, choices);
-  const paragraphs = [...initial];
-  for (;;) {
-    const suggested = parseWithAddition(survey.existing, paragraphs);
-    // What discovery reads depends on the policies.
-    const observed = await discoverCluster({ ...runtime, config: suggested });
-    const obstacles = listObstacles(observed, suggested);
-    const lines = mayDisruptForNodes(survey, choices) ? suggestAgainstObstacle(obstacles, observed, suggested) : undefined;
-    if (lines === undefined) {
-      const guestsAtRisk = survey.profiles.filter((profile) => staysAtRisk(profile, suggested)).map(({ guest }) => guest);
-      return { addition: formatAddition(paragraphs, choices && setupHeading), notes, obstacles, guestsAtRisk };
-    }
-    paragraphs.push(lines);
-  }
+/** @throws CommandRefusedError if the file is written in a way that allows no additions. */
+export async function suggestConfig(runtime: Runtime, survey: SiteSurvey): Promise<ConfigSuggestion> {
+  const { paragraphs: initial, notes } = suggestParagraphs(survey);
+  const { paragraphs, obstacles, config } = await suggestAgainstObstacles(
+    runtime,
+    survey.existing,
+    initial,
+    survey.earlier.kind === 'none',
+  );
+  return { addition: formatAddition(paragraphs), notes, obstacles, guestsAtRisk: listGuestsAtRisk(survey, config) };
 }
 
-/** Setup permits shutdowns and reboots only with a "yes" to the nodes. Otherwise, `proxroll run` asks about them itself. */
-function mayDisruptForNodes({ earlier }: SiteSurvey, choices: SetupChoices | undefined): boolean {
-  return choices === undefined ? earlier.kind === 'none' : choices.nodes === true;
+export function listGuestsAtRisk({ profiles }: SiteSurvey, config: Config): readonly GuestFacts[] {
+  return profiles.filter((profile) => staysAtRisk(profile, config)).map(({ guest }) => guest);
+}
+
+/** Adds to the paragraphs until no obstacle has a harmless fix. Without `mayDisrupt`, it only lists the obstacles. */
+export async function suggestAgainstObstacles(
+  runtime: Runtime,
+  existing: ConfigFileText,
+  initial: readonly Paragraph[],
+  mayDisrupt: boolean,
+): Promise<{ readonly paragraphs: readonly Paragraph[]; readonly obstacles: readonly Finding[]; readonly config: Config }> {
+  const paragraphs = [...initial];
+  for (;;) {
+    const config = parseWithAddition(existing, paragraphs);
+    // What discovery reads depends on the policies.
+    const observed = await discoverCluster({ ...runtime, config });
+    const obstacles = listObstacles(observed, config);
+    const lines = mayDisrupt ? suggestAgainstObstacle(obstacles, observed, config) : undefined;
+    if (lines === undefined) return { paragraphs, obstacles, config };
+    paragraphs.push(lines);
+  }
 }
 
 export interface GuestOffer extends ReturnType<typeof suggestAllGuests> {
@@ -80,58 +80,37 @@ export interface GuestOffer extends ReturnType<typeof suggestAllGuests> {
   readonly added: readonly GuestFacts[];
   /** The configuration with the offer's lines. */
   readonly config: Config;
-  readonly applications: readonly FoundApplication[];
 }
 
-/** @param addsGuests - Without it, the offer has no lines, and only lists the applications of the guests that are patched already. */
-export function offerGuests(survey: SiteSurvey, addsGuests: boolean): GuestOffer {
-  const { site, existing } = survey;
-  const earlier: EarlierSuggestions = hasDeclinedAllGuests(survey) ? { kind: 'none' } : survey.earlier;
-  const profiles = survey.profiles.filter(({ guest }) => addsGuests || isSelected(guest, site.config));
-  const servers = addsGuests ? listNewBackupServers(profiles, site.config, earlier) : [];
+export function offerGuests({ site, existing, profiles, earlier }: SiteSurvey): GuestOffer {
+  const servers = listNewBackupServers(profiles, site.config, earlier);
   const others = profiles.filter(({ guest }) => !servers.includes(guest));
-  const all = suggestAllGuests(others, site, earlier);
-  const suggestion = addsGuests ? all : { ...all, lines: [], recipeCandidates: [] };
+  const suggestion = suggestAllGuests(others, site, earlier);
   const config = parseWithAddition(existing, [formatSection('guests', formatSection('patch', suggestion.lines))]);
   const added = others.flatMap(({ guest }) => (isSelected(guest, config) && !isSelected(guest, site.config) ? guest : []));
-  const applications = listApplications(others, { ...site, config });
-  return { ...suggestion, isFirst: earlier.kind === 'none', servers, added: [...added, ...servers], config, applications };
+  const offered = [...suggestion.offered, ...servers.map((server) => getGuestKey(server))];
+  return { ...suggestion, offered, isFirst: earlier.kind === 'none', servers, added: [...added, ...servers], config };
 }
 
-function suggestParagraphs(
-  survey: SiteSurvey,
-  choices: SetupChoices | undefined,
-): { readonly paragraphs: readonly Paragraph[]; readonly notes: readonly string[] } {
-  const { site, earlier } = survey;
+function suggestParagraphs(survey: SiteSurvey): { readonly paragraphs: readonly Paragraph[]; readonly notes: readonly string[] } {
+  const { site } = survey;
   const { config, cluster } = site;
-  const isFirst = earlier.kind === 'none';
-  const addsGuests = choices === undefined || choices.guests === true;
-  const offer = offerGuests(survey, addsGuests);
-  const { servers } = offer;
-  const { declined } = choices === undefined ? offer : offerGuests(reopenDeclinedGuests(survey), true);
-  const mayDisrupt = mayDisruptForNodes(survey, choices);
-  const serverVmids = servers.map(({ vmid }) => vmid);
-  const applications = chooseApplications(offer, survey, choices);
-  const lines = [
-    ...offer.lines,
-    ...applications.map(({ line }) => line),
-    ...suggestCommentedRecipes(offer.recipeCandidates, { ...site, config: offer.config }, choices === undefined ? 'all' : 'systems'),
-  ];
+  const offer = offerGuests(survey);
+  const { servers, declined, isFirst, offered } = offer;
+  const lines = [...offer.lines, ...suggestCommentedRecipes(offer.recipeCandidates, { ...site, config: offer.config })];
   const settings = [
-    mayDisrupt ? suggestRestarts(config) : [],
-    addsGuests ? suggestKeptSnapshots(offer) : [],
-    formatSection('guests', [...(mayDisrupt ? suggestPolicy(config) : []), ...formatSection('patch', lines)]),
+    isFirst ? suggestRestarts(config) : [],
+    suggestKeptSnapshots(offer),
+    formatSection('guests', [...(isFirst ? suggestPolicy(config) : []), ...formatSection('patch', lines)]),
     suggestBackupServers(servers),
-    suggestSchedules(site, chooseSchedules(offer, survey, choices), serverVmids),
-    choices?.receivers ?? [],
+    suggestSchedules(
+      site,
+      chooseSchedules(offer, config),
+      servers.map(({ vmid }) => vmid),
+    ),
   ];
   const hasSettings = settings.some(({ length }) => length > 0);
-  const keys = [
-    ...offer.offered,
-    ...servers.map((server) => getGuestKey(server)),
-    ...(choices === undefined ? [] : listAnswerKeys(offer, survey, choices)),
-  ];
-  const needsRecord = isFirst ? hasSettings || choices !== undefined : keys.length > 0;
+  const needsRecord = isFirst ? hasSettings : offered.length > 0;
   const unread = describeUnreadFacts(cluster);
   const notes = [...unread];
   if (declined.length > 0)
@@ -140,41 +119,16 @@ function suggestParagraphs(
     );
   if (servers.length > 0 && config.schedules['nightly']?.stages?.includes('machines') === false)
     notes.push('To patch the backup server at night too, add "machines" to schedules.nightly.stages.');
-  return { paragraphs: [needsRecord ? formatOfferedKeys(keys) : [], hasSettings ? unread.flatMap(formatComment) : [], ...settings], notes };
+  return {
+    paragraphs: [needsRecord ? formatOfferedKeys(offered) : [], hasSettings ? unread.flatMap(formatComment) : [], ...settings],
+    notes,
+  };
 }
 
-export function listNewApplications({ applications }: GuestOffer, survey: SiteSurvey): readonly FoundApplication[] {
-  return applications.filter(({ guest }) => !isRecorded(guest, survey.earlier, 'application-'));
-}
-
-function chooseApplications(offer: GuestOffer, survey: SiteSurvey, choices: SetupChoices | undefined): readonly FoundApplication[] {
-  if (choices?.applications === 'all') return offer.applications;
-  return choices?.applications === 'new' ? listNewApplications(offer, survey) : [];
-}
-
-/** Without answers, nothing is suggested if the owner has already said when runs may happen. */
-function chooseSchedules(offer: GuestOffer, survey: SiteSurvey, choices: SetupChoices | undefined): WantedSchedules {
-  const [{ config }, { earlier }] = [survey.site, survey];
-  const patchesGuests = listSelectingKeys(offer.config).length > 0;
-  if (choices === undefined) {
-    const isDecided = ['schedules', 'windows', 'timer'].some((key) => isSetInConfigFile(config, [key]));
-    const isWanted = earlier.kind === 'none' && !isDecided;
-    return { guests: isWanted && patchesGuests, backupServers: isWanted, nodes: isWanted };
-  }
-  const isWanted = choices.guests === true && lacksGuestSchedule(survey);
-  return { guests: isWanted && patchesGuests, backupServers: isWanted, nodes: choices.nodes === true };
-}
-
-function listAnswerKeys(offer: GuestOffer, survey: SiteSurvey, choices: SetupChoices): readonly string[] {
-  const declined = choices.guests === false ? offerGuests(survey, true).added.map((guest) => getGuestKey(guest, 'no-')) : [];
-  const keys = [
-    ...(choices.guests === false && listSelectingKeys(survey.site.config).length === 0 ? [answerKeys.guests] : declined),
-    ...(choices.guests === false && lacksGuestSchedule(survey) ? [answerKeys.nights] : []),
-    ...(choices.nodes === undefined ? [] : [answerKeys.nodes]),
-    ...(choices.applications === undefined ? [] : offer.applications.map(({ guest }) => getGuestKey(guest, 'application-'))),
-    ...(choices.receivers === undefined ? [] : [answerKeys.messages]),
-  ];
-  return keys.filter((key) => !wasAnswered(key, survey));
+/** Nothing is suggested if the owner has already said when runs may happen. */
+function chooseSchedules(offer: GuestOffer, config: Config): WantedSchedules {
+  const isWanted = offer.isFirst && !['schedules', 'windows', 'timer'].some((key) => isSetInConfigFile(config, [key]));
+  return { guests: isWanted && listSelectingKeys(offer.config).length > 0, backupServers: isWanted, nodes: isWanted };
 }
 
 /** Returns the lines below `guests.patch` for those of the listed guests that are not patched yet. */

@@ -20,6 +20,8 @@ const activityByAction = {
   guests: 'Inspecting the guests',
   surveySite: 'Inspecting Proxmox VE and its guests',
   suggestConfig: inspecting,
+  suggestAgainstObstacles: inspecting,
+  predictWaysBack: 'Planning the snapshots and backups',
   devices: 'Reading the UniFi devices',
   listSaves: 'Looking for the saves',
   deleteSaves: 'Deleting the saves',

@@ -8,6 +8,8 @@ import { formatEntry, formatSection } from '../config-suggest/yaml-text.ts';
 import type { CliEnvironment } from '../interfaces.ts';
 
 export interface MessageTarget {
+  /** It has no secret. */
+  readonly description: string;
   /** It is empty for the mail to root, which needs no setting. */
   readonly lines: Paragraph;
   readonly secret?: { readonly file: string; readonly text: string };
@@ -18,12 +20,13 @@ export const messageTargetForms = 'root, a mail address, an ntfy topic such as h
 /** Returns `undefined` if the answer has none of the forms, or is our example, whose topic anybody can read. */
 export function parseMessageTarget(answer: string): MessageTarget | undefined {
   const text = answer.trim();
-  if (text === '' || text === 'root') return { lines: [] };
+  if (text === '' || text === 'root') return { description: 'root', lines: [] };
   const build = (name: string, settings: readonly string[]): Paragraph => formatSection('receivers', [formatEntry(name, settings)]);
-  if (/^[\w.+'-]{1,64}@[a-z\d.-]{1,190}$/i.test(text)) return { lines: build('mail', ['kind: mail', `to: [${JSON.stringify(text)}]`]) };
+  if (/^[\w.+'-]{1,64}@[a-z\d.-]{1,190}$/i.test(text))
+    return { description: text, lines: build('mail', ['kind: mail', `to: [${JSON.stringify(text)}]`]) };
   if (/^https:\/\/(\w+\.)?discord(app)?\.com\/api\/webhooks\/\d+\/[\w-]+$/.test(text)) {
     const file = '/etc/proxroll/discord.secret';
-    return { lines: build('chat', ['kind: discord', `url: { file: ${file} }`]), secret: { file, text } };
+    return { description: 'Discord', lines: build('chat', ['kind: discord', `url: { file: ${file} }`]), secret: { file, text } };
   }
   const [, server, topic] =
     /^(https?:\/\/[a-z\d.-]{1,190}(?::\d{1,5})?)\/([\w-]{1,64})$/i.exec(text.replace(/^ntfy\./, 'https://$&')) ?? [];
@@ -31,6 +34,7 @@ export function parseMessageTarget(answer: string): MessageTarget | undefined {
   if (listPlaceholderUses({ topic }).length > 0) return undefined;
   const file = '/etc/proxroll/ntfy.secret';
   return {
+    description: `your ntfy topic at ${server}`,
     lines: build('phone', ['kind: ntfy', `server: ${JSON.stringify(server)}`, `topic: { file: ${file} }`]),
     secret: { file, text: topic },
   };

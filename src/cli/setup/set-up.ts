@@ -1,75 +1,83 @@
-/** `proxroll setup` asks all of its questions before it changes anything, and then only appends to the configuration. */
-import { cmd, rich } from '../../model/text/rich-text.ts';
-import type { RunTimer } from '../../ports/timer.ts';
-import type { ConfigFileText } from '../config-suggest/addition.ts';
-import { findEarlierSuggestions } from '../config-suggest/earlier-suggestions.ts';
+/** `proxroll setup` asks all of its questions before it changes anything, and then replaces its own lines in the configuration. */
 import { hasSchedule } from '../../config/schedules.ts';
-import { hasNodeSchedule, reopenDeclinedGuests } from '../config-suggest/setup-choices.ts';
-import { CommandRefusedError } from '../errors/errors.ts';
+import type { RunTimer } from '../../ports/timer.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
+import { checkRun } from '../commands/check.ts';
+import { testReceivers } from '../commands/notify.ts';
+import { listGuestsAtRisk } from '../config-suggest/suggest-config.ts';
+import { describeUnreadFacts } from '../config-suggest/unread-facts.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import { describeNextScheduledRun, giveTimerItsSchedule, openConfiguredTimer, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
-import { askQuestions, printParagraphs, type SetupAnswers, type SetupFlags } from './ask-questions.ts';
+import { askQuestions, type SetupFlags } from './ask-questions.ts';
 import { printGuestsAtRisk, readConfigFileText } from './config-file.ts';
-import { describeManualWork, describeSite, listNodeNames } from './setup-text.ts';
-import { checkRun } from '../commands/check.ts';
-import { testReceivers } from '../commands/notify.ts';
+import { beginDraft, listNodeSchedules } from './draft.ts';
+import { describeManualWork, listOverruledAnswers } from './left-out.ts';
+import { findOwnedLines } from './owned-lines.ts';
+import { printExplanation, printParagraphs } from './prompts.ts';
+import { describeSite } from './setup-text.ts';
+import { writeAnswers } from './write-answers.ts';
 
 export async function setUp(session: CliSession, flags: SetupFlags): Promise<void> {
   const actions = await session.connect();
   const timer = await openConfiguredTimer(session);
-  const found = await actions.surveySite(await readConfigFileText(session));
-  const survey = flags.guests === 'yes' ? reopenDeclinedGuests(found) : found;
-  printParagraphs(session, [describeSite(survey)]);
-  const answers = await askQuestions(session, survey, flags);
-  const { addition, notes, guestsAtRisk } = await actions.suggestConfig(survey, answers);
-  await writeSettings(session, survey.existing, addition, answers);
-  const [config, existing] = [await session.config(), await readConfigFileText(session)];
+  const survey = await actions.surveySite(await readConfigFileText(session));
+  printParagraphs(session, [describeSite(survey), ...describeUnreadFacts(survey.site.cluster)]);
+  const draft = beginDraft(survey, findOwnedLines(survey, await actions.readSetupRecord()));
+  const outcome = await askQuestions(session, actions, draft, flags);
+  await withoutUnscheduledStart(timer, hasSchedule(outcome.draft.survey.site.config), () => writeAnswers(session, actions, outcome));
+  const config = await session.config();
+  // The timer comes before anything that can fail or be interrupted, because the answers are in the file by now.
+  if (hasSchedule(config)) {
+    await giveTimerItsSchedule(session, timer);
+    await timer.setEnabled(true);
+  }
   await actions.rememberNamedGuests(survey.site.cluster, config);
-  printParagraphs(session, notes);
-  printGuestsAtRisk(session, guestsAtRisk);
-  const isTestSent = answers.receivers === undefined || (await sendTestMessage(session));
-  session.print('\nChecking the nodes.');
-  await checkRun(session, [], {}, !hasNodeSchedule(config, listNodeNames(survey)));
-  session.print('');
-  await switchTimer(session, timer, answers);
-  const earlier = findEarlierSuggestions(existing.text, config);
-  printParagraphs(session, describeManualWork({ ...survey, site: { ...survey.site, config }, existing, earlier }));
-  if (!isTestSent) session.exit = Exit.usage;
+  printGuestsAtRisk(session, listGuestsAtRisk(survey, config));
+  const isTestSent = outcome.target === undefined || (await sendTestMessage(session));
+  await checkForUpdates(session);
+  await checkRun(session, [], {}, listNodeSchedules(config, survey).length === 0);
+  await printTimer(session, timer);
+  printExplanation(session, describeManualWork(outcome));
+  const overruled = listOverruledAnswers(outcome, config);
+  printExplanation(
+    session,
+    overruled.map(({ text }) => text),
+  );
+  if (!isTestSent || overruled.some(({ option }) => flags[option] !== undefined)) session.exit = Exit.usage;
 }
 
-async function writeSettings(
-  session: CliSession,
-  { file, text }: ConfigFileText,
-  addition: string,
-  { secret }: SetupAnswers,
-): Promise<void> {
-  const { environment } = session;
-  if (addition === '') return session.print(`There is nothing to add to ${file}.`);
-  if ((await readConfigFileText(session)).text !== text)
-    throw new CommandRefusedError(`nothing was changed, because ${file} was edited meanwhile`, '', cmd`proxroll setup`);
-  if (secret !== undefined) await environment.writeBytes(secret.file, new TextEncoder().encode(`${secret.text}\n`));
-  await environment.appendText(file, addition);
-  const settings = addition.split('\n').filter((line) => !/^\s*(#|$)/.test(line));
-  const heading = settings.length === 0 ? `Noted your answers in ${file}.` : `Added to ${file}, with comments:`;
-  session.printUnredacted(`\n${[heading, ...settings].join('\n    ')}\n`);
+/** Without a schedule, the timer would patch and reboot the nodes at its packaged time, so it is off before the last schedule goes. */
+async function withoutUnscheduledStart(timer: RunTimer, keepsSchedule: boolean, write: () => Promise<void>): Promise<void> {
+  if (keepsSchedule) return write();
+  const { isActive } = await timer.read();
+  await timer.setEnabled(false);
+  try {
+    await write();
+  } catch (error) {
+    if (isActive) await timer.setEnabled(true);
+    throw error;
+  }
 }
 
 async function sendTestMessage(session: CliSession): Promise<boolean> {
   session.print('\nSending a test message.');
   await testReceivers(session);
-  printParagraphs(session, [rich`If it does not arrive, edit "receivers" in that file, and run: ${cmd`proxroll notify test`}`]);
+  printParagraphs(session, [rich`If it does not arrive, repeat the setup. To try again, run: ${cmd`proxroll notify test`}`]);
   return session.exit === Exit.ok;
 }
 
-/** Without a schedule, the timer would patch and reboot the nodes at its packaged time. A blocker does not keep it off, because it skips what is blocked. */
-async function switchTimer(session: CliSession, timer: RunTimer, { nodes }: SetupAnswers): Promise<void> {
-  if (hasSchedule(await session.config())) {
-    await giveTimerItsSchedule(session, timer);
-    await timer.setEnabled(true);
-  } else if (nodes === false) await timer.setEnabled(false);
-  if (!(await timer.read()).isActive) return session.print('Nothing is scheduled, and the timer is off.');
-  session.print('The timer is on.');
+async function checkForUpdates(session: CliSession): Promise<void> {
+  session.print('\nChecking the machines for updates.');
+  const actions = await session.connect();
+  const limitation = await actions.refreshInventory();
+  if (limitation !== undefined) session.printNotice(`proxroll: ${limitation}`);
+  await actions.flushListeners();
+}
+
+async function printTimer(session: CliSession, timer: RunTimer): Promise<void> {
+  if (!(await timer.read()).isActive) return session.print('\nNothing is scheduled, and the timer is off.');
+  session.print('\nThe timer is on.');
   const actions = await session.connectForRecords();
   printNextScheduledRun(session, await describeNextScheduledRun(session, () => actions.readSchedules()));
 }

@@ -1,26 +1,22 @@
 /** Words what `proxroll setup` has found, and what each answer means. */
-import { listSelectingKeys, resolveGuestPatchSettings } from '../../config/guest-patching.ts';
+import { listSelectingKeys } from '../../config/guest-patching.ts';
+import { getGuestSettings } from '../../config/machine-settings.ts';
+import type { Config } from '../../config/schema.ts';
 import { parseGuestSelector } from '../../model/guest-selectors/selector.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
 import { formatList, formatShortList, pluralize } from '../../model/text/format.ts';
-import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
+import type { WayBack } from '../../stages/os-patching/plan/predict-way-back.ts';
 import { isSelected } from '../config-suggest/guest-groups.ts';
-import type { GuestProfile } from '../config-suggest/guest-profile.ts';
 import { hasActiveBalancer } from '../config-suggest/obstacle-lines.ts';
 import type { Application } from '../config-suggest/recipe-detection.ts';
-import type { FoundApplication } from '../config-suggest/recipe-lines.ts';
+import { isFromCommunityScript } from '../config-suggest/recipe-lines.ts';
 import { chooseNodeRhythm } from '../config-suggest/schedule-lines.ts';
-import { hasDeclinedAllGuests, hasNodeSchedule, lacksGuestSchedule, reopenDeclinedGuests } from '../config-suggest/setup-choices.ts';
 import type { SiteSurvey } from '../config-suggest/site-survey.ts';
-import {
-  offerGuests,
-  suggestedSnapshotDays,
-  suggestKeptSnapshots,
-  suggestPolicy,
-  suggestRestarts,
-  type GuestOffer,
-} from '../config-suggest/suggest-config.ts';
-import { predictWayBack, type WayBack } from './way-back.ts';
+import type { SiteFacts } from '../config-suggest/snapshot-or-backup.ts';
+import { suggestPolicy, suggestRestarts } from '../config-suggest/suggest-config.ts';
+import type { GuestWayBack } from './setup-actions.ts';
 
 function formatNames(guests: readonly GuestFacts[]): string {
   return formatShortList(listNames(guests));
@@ -30,14 +26,9 @@ function listNames(guests: readonly GuestFacts[]): readonly string[] {
   return guests.map(({ name, vmid }) => name || `${vmid}`);
 }
 
-export function listNodeNames({ site }: SiteSurvey): readonly string[] {
-  return site.cluster.nodes.map(({ name }) => name);
-}
-
-export function describeSite(survey: SiteSurvey): string {
-  const { profiles, site } = survey;
+export function describeSite({ profiles, site }: SiteSurvey): string {
   const count = (kind: GuestFacts['kind']): number => profiles.filter(({ guest }) => guest.kind === kind).length;
-  const nodes = listNodeNames(survey);
+  const nodes = site.cluster.nodes.map(({ name }) => name);
   const counts = [
     [count('lxc'), 'container'],
     [count('qemu'), 'VM'],
@@ -50,57 +41,69 @@ export function describeSite(survey: SiteSurvey): string {
   return `Found ${formatList(found)}.`;
 }
 
-const wayBackTexts: Readonly<Record<WayBack, string>> = {
-  'automatic-rollback': 'A snapshot first, and an automatic rollback if the update breaks the guest',
-  'manual-rollback': 'A snapshot first, which is rolled back only when you ask',
-  backup: 'A backup first, which is restored only when you ask',
-  uninspected: 'A snapshot or a backup only if one proves possible, because they could not be inspected',
-  skipped: 'Skipped, until the snapshot or backup that their settings require is possible',
-  none: 'No snapshot and no backup, so a bad update cannot be undone',
-};
+const withoutWayBack = 'No snapshot and no backup, so a bad update cannot be undone';
+const wayBackOrder = ['automatic-rollback', 'manual-rollback', 'backup', 'none'] as const;
 
-/** A backup server gets its entry under `machines` later, and that has no snapshot. */
-function listGuestsWith(
-  wayBack: WayBack,
-  guests: readonly GuestFacts[],
-  offer: GuestOffer,
-  { profiles }: SiteSurvey,
-): readonly GuestFacts[] {
-  const predict = (profile: GuestProfile): WayBack =>
-    offer.servers.includes(profile.guest) ? 'none' : predictWayBack(profile, offer.config);
-  return profiles.flatMap((profile) => (guests.includes(profile.guest) && predict(profile) === wayBack ? profile.guest : []));
+function describeWayBack(wayBack: Exclude<WayBack, { kind: 'skipped' }>): string {
+  if (wayBack.kind === 'backup') return `A backup to ${wayBack.storage} first, which is restored only when you ask`;
+  if (wayBack.kind === 'none') return withoutWayBack;
+  return wayBack.kind === 'manual-rollback'
+    ? 'A snapshot first, which is rolled back only when you ask'
+    : 'A snapshot first, and an automatic rollback if the update breaks the guest';
 }
 
-/** Every guest without a way back is named, however many there are. */
-function describeWayBack(wayBack: WayBack, guests: readonly GuestFacts[]): readonly string[] {
-  if (guests.length === 0) return [];
-  return [`${wayBackTexts[wayBack]}: ${wayBack === 'none' ? formatList(listNames(guests)) : formatNames(guests)}.`];
+/** Guests with the same text are named together, in the order of the first of each. */
+function groupGuests(items: readonly (readonly [RichText, GuestFacts])[]): readonly (readonly [RichText, readonly GuestFacts[]])[] {
+  const groups = new Map<string, [RichText, GuestFacts[]]>();
+  for (const [text, guest] of items) {
+    const group = groups.get(String(text)) ?? [text, []];
+    groups.set(String(text), group);
+    group[1].push(guest);
+  }
+  return [...groups.values()];
 }
 
-export function explainGuests(offer: GuestOffer, survey: SiteSurvey): readonly RichText[] {
-  const { added, servers, config, isFirst, groups } = offer;
-  const guests = survey.profiles.map(({ guest }) => guest);
-  // A new schedule also reaches the guests that the owner has enrolled.
-  const reached = lacksGuestSchedule(survey) ? guests.filter((guest) => isSelected(guest, config) || servers.includes(guest)) : added;
-  const select = (wayBack: WayBack): readonly GuestFacts[] => listGuestsWith(wayBack, reached, offer, survey);
-  const neverRestarted = reached.filter((guest) => resolveGuestPatchSettings(config, guest).reboot === 'never');
-  const leftOut = guests.filter((guest) => !isSelected(guest, config) && !servers.includes(guest) && !guest.template);
-  const sayIf = (condition: boolean, text: string): readonly string[] => (condition ? [text] : []);
+/** Every guest is named, however many there are. */
+export function describeLeftOut(heading: string, items: readonly (readonly [SkipReason, GuestFacts])[]): readonly RichText[] {
+  const texts = items.map(
+    ([{ why, remedy }, guest]) => [remedy === undefined ? `${why}.` : rich`${why}. What to do: ${remedy}`, guest] as const,
+  );
+  return groupGuests(texts).map(([text, guests]) => rich`${heading} ${formatList(listNames(guests))}: ${text}`);
+}
+
+export function explainGuests(heading: string, waysBack: readonly GuestWayBack[], config: Config): readonly RichText[] {
+  const patched = waysBack.flatMap(({ guest, wayBack }) => (wayBack.kind === 'skipped' ? [] : { guest, wayBack }));
+  const guests = patched.map(({ guest }) => guest);
+  const groups = listSelectingKeys(config).filter((key) => ['type', 'pool'].includes(parseGuestSelector(key)?.kind ?? ''));
+  const neverRestarted = guests.filter((guest) => getGuestSettings(config, guest).reboot === 'never');
   const exceptions = neverRestarted.length === 0 ? '' : `, except ${formatNames(neverRestarted)}`;
+  const snapshotted = patched.filter(({ wayBack }) => wayBack.kind.endsWith('rollback'));
+  const storages = [...new Set(snapshotted.flatMap(({ guest }) => getGuestSettings(config, guest).backup || []))];
+  const sayIf = (condition: boolean, text: string): readonly string[] => (condition ? [text] : []);
   return [
-    ...sayIf(
-      reached.length > 0,
-      `These guests ${isFirst || reached.length > added.length ? 'can be patched' : 'are new'}: ${formatNames(reached)}.`,
-    ),
+    ...sayIf(guests.length > 0, `${heading}: ${formatNames(guests)}.`),
     ...sayIf(groups.length > 0, `Later ${formatList(groups.map(describeGroup))} are included too.`),
-    ...sayIf(neverRestarted.length < reached.length, `A guest restarts if its update needs that${exceptions}.`),
-    ...(Object.keys(wayBackTexts) as readonly WayBack[]).flatMap((wayBack) => describeWayBack(wayBack, select(wayBack))),
-    ...sayIf(
-      select('automatic-rollback').length + select('uninspected').length > 0,
-      'A rollback first saves what the guest has written since its snapshot.',
+    ...sayIf(neverRestarted.length < guests.length, `A guest restarts if its update needs that${exceptions}.`),
+    ...wayBackOrder.flatMap((kind) =>
+      groupGuests(patched.flatMap(({ guest, wayBack }) => (wayBack.kind === kind ? [[describeWayBack(wayBack), guest] as const] : []))).map(
+        ([text, some]) => `${String(text)}: ${kind === 'none' ? formatList(listNames(some)) : formatNames(some)}.`,
+      ),
     ),
-    ...sayIf(suggestKeptSnapshots(offer).length > 0, `Snapshots are kept for ${suggestedSnapshotDays} days where the storage allows it.`),
-    ...sayIf(isFirst && leftOut.length > 0, `These are left out: ${formatNames(leftOut)}.`),
+    ...groupGuests(
+      patched.flatMap(({ guest, wayBack }) =>
+        'withoutSnapshot' in wayBack && wayBack.withoutSnapshot ? [[wayBack.withoutSnapshot, guest] as const] : [],
+      ),
+    ).map(([why, some]) => `No snapshot of ${formatNames(some)}: ${String(why)}.`),
+    ...sayIf(snapshotted.length > 0, 'A rollback first saves what the guest has written since its snapshot.'),
+    ...sayIf(storages.length > 0, `If a snapshot is not possible, or cannot hold that, a backup goes to ${formatList(storages)}.`),
+    ...sayIf(
+      snapshotted.length > 0 && config.keep_snapshot_days > 0,
+      `Snapshots are kept for ${pluralize(config.keep_snapshot_days, 'day')} where the storage allows it.`,
+    ),
+    ...describeLeftOut(
+      'For now, runs skip',
+      waysBack.flatMap(({ guest, wayBack }) => (wayBack.kind === 'skipped' ? [[wayBack.reason, guest] as const] : [])),
+    ),
   ];
 }
 
@@ -110,12 +113,11 @@ function describeGroup(key: string): string {
   return selector?.kind === 'type' && selector.type === 'lxc' ? 'containers' : 'VMs';
 }
 
-export function explainNodes(survey: SiteSurvey): readonly RichText[] {
-  const { site } = survey;
+export function explainNodes(site: SiteFacts): readonly RichText[] {
   const { isMonthly, limitsNights } = chooseNodeRhythm(site);
   const hasWindows = site.config.windows.length > 0;
   const when = hasWindows ? 'in your maintenance windows' : isMonthly ? 'on the first Sunday of each month' : 'every Sunday';
-  const isSingle = listNodeNames(survey).length === 1;
+  const isSingle = site.cluster.nodes.length === 1;
   const cause = suggestRestarts(site.config).length > 0 ? 'an update or a security fix' : 'an update';
   const shutdowns = isSingle
     ? 'Its guests are shut down meanwhile, and start again afterwards.'
@@ -135,42 +137,33 @@ export function explainNodes(survey: SiteSurvey): readonly RichText[] {
   ];
 }
 
-const applicationTexts: Readonly<Record<Application, (guests: string) => string>> = {
-  'community-scripts': (guests) =>
-    `Community scripts in ${guests}: this downloads the newest script each night, and runs it there as root.`,
-  'docker-compose': (guests) => `Compose projects in ${guests}: this pulls the newest images, and recreates their containers as root.`,
-  pihole: (guests) =>
-    `Pi-hole in ${guests}: this runs its updater there as root, which downloads and runs the newest installer. A DNS query then checks it.`,
+const applicationTexts: Readonly<Record<Application, readonly [name: string, effect: string]>> = {
+  'community-scripts': ['Proxmox VE Helper-Scripts', 'this downloads the newest script, and runs it as root'],
+  'docker-compose': ['Compose projects', 'this pulls the newest images, and recreates their containers'],
+  pihole: ['Pi-hole', 'this downloads the newest installer, and runs it as root'],
 };
 
-export function explainApplications(found: readonly FoundApplication[], offer: GuestOffer, survey: SiteSurvey): readonly RichText[] {
-  const hosts = found.map(({ guest }) => guest);
-  const effects = Object.entries(applicationTexts).flatMap(([application, describe]) => {
-    const guests = found.filter((one) => one.application === application).map(({ guest }) => guest);
-    return guests.length === 0 ? [] : describe(formatNames(guests));
-  });
-  return [...effects, ...describeWayBack('none', listGuestsWith('none', hosts, offer, survey))];
+interface ApplicationHost {
+  readonly guest: GuestFacts;
+  readonly kind: Application;
 }
 
-/** Says how to do, or to turn on later, what the configuration leaves to the owner. */
-export function describeManualWork(survey: SiteSurvey): readonly RichText[] {
-  const { config } = survey.site;
-  const declined = hasDeclinedAllGuests(survey) ? [] : offerGuests(reopenDeclinedGuests(survey), true).added;
-  const hasOtherApplications = offerGuests(survey, false).applications.length > 0;
-  const nodes = listNodeNames(survey);
-  const subject = nodes.length === 1 ? 'The server is' : 'The nodes are';
-  const patchesNoGuests = listSelectingKeys(config).length === 0 && survey.profiles.some(({ isPatchable }) => isPatchable);
+export function listApplicationHosts({ profiles, site: { config } }: SiteSurvey): readonly ApplicationHost[] {
+  return profiles.flatMap(({ guest, inside }) => {
+    const kind = inside?.recipe?.application ?? (isFromCommunityScript(guest) ? 'community-scripts' : undefined);
+    return kind !== undefined && isSelected(guest, config) ? { guest, kind } : [];
+  });
+}
+
+/** Every kind is explained, because the answer covers later applications too. */
+export function explainApplications(found: readonly ApplicationHost[], waysBack: readonly GuestWayBack[]): readonly RichText[] {
+  const unprotected = waysBack.flatMap(({ guest, wayBack }) => (wayBack.kind === 'none' ? guest : []));
   return [
-    ...(hasNodeSchedule(config, nodes)
-      ? []
-      : [
-          rich`${subject} patched only when you run: ${cmd`proxroll run`}`,
-          rich`To leave that to the timer later, run: ${cmd`proxroll setup --nodes schedule`}`,
-        ]),
-    ...(patchesNoGuests ? [rich`No guest is patched. To change that, run: ${cmd`proxroll setup --guests yes`}`] : []),
-    ...(patchesNoGuests || declined.length === 0
-      ? []
-      : [rich`To patch ${formatNames(declined)} too, run: ${cmd`proxroll setup --guests yes`}`]),
-    ...(hasOtherApplications ? [rich`To update the applications too, run: ${cmd`proxroll setup --applications yes`}`] : []),
+    'Applications can be updated with their guests, also those that you install later. Otherwise their versions are only reported.',
+    ...Object.entries(applicationTexts).map(([kind, [name, effect]]) => {
+      const guests = found.flatMap((one) => (one.kind === kind ? one.guest : []));
+      return `${name}${guests.length === 0 ? '' : ` in ${formatNames(guests)}`}: ${effect}.`;
+    }),
+    ...(unprotected.length === 0 ? [] : [`${withoutWayBack}: ${formatList(listNames(unprotected))}.`]),
   ];
 }

@@ -16,7 +16,7 @@ export function findMissingStorageEntry(guest: GuestFacts, storage: string, conf
   const found = resolveGuestSetting(config.guests.patch, guest, (one) => (typeof one === 'object' ? one.backup : undefined));
   if (found.kind === 'set' && found.value === storage && ['vmid', 'name'].includes(parseGuestSelector(found.selector)?.kind ?? '')) {
     const path = ['guests', 'patch', found.selector];
-    const { line = 0 } = findConfigKeyPosition(config, path);
+    const { line = 0 } = findConfigKeyPosition(config, [...path, 'backup']);
     if (config[configSourceKey]?.isSuggestedBackupLine(line, vmid) !== true) return undefined;
     return `end the line that setup has written for ${formatConfigKeyWithLocation(config, path)} with "${confirmationComment}"`;
   }

@@ -34,26 +34,23 @@ for (const [entry, expected] of [
     assert.equal((await site.program.calls(['check'])).exit, expected);
   });
 
-test('offers a new VM and a new application under the VMIDs of deleted guests', async () => {
-  const script = (name: string): GuestSpec => container(name, {}, { tags: ['community-script'] });
-  const site = await SetupSite.create([script('proxy'), vm('old')]);
-  await site.setUp(['y', 'y', 'n', '']);
-  await replaceGuest(site, 110, script('wiki'));
+test('offers a new VM under the VMID of a deleted guest', async () => {
+  const site = await SetupSite.create([web, vm('old')]);
+  await site.setUp(undefined, ...flags);
   await replaceGuest(site, 111, vm('crm'));
-  await site.setUp(['y', 'y']);
-  assert.deepEqual(site.listSettings().slice(-2), [crmLine, "wiki: { update: 'recipe:community-scripts' }"]);
+  await site.setUp(['', 'y', '', '', '']);
+  assert.ok(site.listSettings().includes(crmLine));
 });
 
 test('--guests yes reverses a no, but brings back no line that the owner has deleted', async () => {
   const site = await SetupSite.create([web]);
   await site.setUp(undefined, ...flags);
   await replaceGuest(site, 120, vm('crm'));
-  assert.match((await site.setUp(['n'])).text, /To patch crm too, run: proxroll setup --guests yes/);
-  assert.equal((await site.setUp(undefined, '--guests', 'no')).exit, 0);
+  assert.match((await site.setUp(['', 'n', '', '', ''])).text, /Not patching crm: .* proxroll setup --guests yes/);
   await site.setUp(undefined, '--guests', 'yes');
-  assert.equal(site.listSettings().at(-1), crmLine);
-  site.program.config = site.program.config.replace(/guests:\n +patch:\n( +#.*\n)* +crm:.*\n/, '');
-  assert.match((await site.setUp(undefined, '--guests', 'yes')).text, /you may have deleted their lines: vm 120 \(crm\)/);
+  assert.ok(site.listSettings().includes(crmLine));
+  site.program.config = site.program.config.replace(/ +crm:.*\n/, '');
+  assert.match((await site.setUp(undefined, '--guests', 'yes')).text, /Not patching crm: its line was deleted.* proxroll updates 120/);
   assert.ok(!site.listSettings().includes(crmLine));
 });
 
@@ -61,16 +58,16 @@ test("--guests yes reverses a no to the nights of the owner's own guests", async
   const site = await SetupSite.create([web], 'guests.patch.type:ct: { snapshot: true }\n');
   await site.setUp(['n', 'y', '']);
   await site.setUp(undefined, '--guests', 'yes');
-  assert.equal(site.listSettings().at(-1), 'nightly: { schedule: [daily 03:00], stages: [guests] }');
+  assert.ok(site.listSettings().includes('nightly: { schedule: [daily 03:00], stages: [guests] }'));
 });
 
-test('accepts the same --messages again, and refuses another', async () => {
+test('sends no second test message for the same --messages, and replaces the receiver for another', async () => {
   const site = await SetupSite.create([web]);
   await site.setUp(undefined, ...flags, '--messages', 'anna@example.org');
-  await replaceGuest(site, 120, vm('crm'));
-  assert.equal((await site.setUp(undefined, ...flags, '--messages', 'ben@example.org')).exit, 2);
-  assert.equal((await site.setUp(undefined, ...flags, '--messages', 'anna@example.org')).exit, 0);
-  assert.deepEqual([site.listSettings().at(-1), site.mails.length], [crmLine, 1]);
+  assert.deepEqual([(await site.setUp(undefined, ...flags, '--messages', 'anna@example.org')).exit, site.mails.length], [0, 1]);
+  assert.equal((await site.setUp(undefined, '--messages', 'ben@example.org')).exit, 0);
+  assert.deepEqual(site.listSettings().slice(-2), ['receivers:', 'mail: { kind: mail, to: ["ben@example.org"] }']);
+  assert.match(site.mails[1] ?? '', /ben@example.org/);
 });
 
 test('compares a topic with the secret file of the configuration', async () => {
@@ -80,17 +77,18 @@ test('compares a topic with the secret file of the configuration', async () => {
     return (await site.setUp(undefined, ...flags, '--messages', '/root/topic')).text;
   };
   await setUpWith('first-topic');
-  assert.match(await setUpWith('first-topic'), /There is nothing to add/);
-  assert.match(await setUpWith('other-topic'), /already sends messages elsewhere/);
+  assert.match(await setUpWith('first-topic'), /stay as they are\. Checking/);
+  assert.match(await setUpWith('other-topic'), /Sending a test message/);
+  assert.equal(String(site.program.written.get('/etc/proxroll/ntfy.secret')), 'other-topic\n');
 });
 
 test('enrols a guest with the line that updates NAME and guests print', async () => {
   const site = await SetupSite.create([vm('crm'), container('house', { system: 'haos' }, { kind: 'qemu', config: { agent: '1' } })]);
   const [updates, guests] = [await site.program.calls(['updates', 'crm']), await site.program.calls(['guests'])];
   const house = await site.program.calls(['updates', 'house']);
-  await site.setUp(undefined, ...flags);
+  assert.match((await site.setUp(undefined, ...flags)).text, /Not patching house: only a recipe .* proxroll updates 111/);
   const houseLine =
     "house: { upgrade: command, update: 'recipe:home-assistant-os', checks: ['tcp://:8123'], snapshot: if-possible, backup: local }";
   for (const text of [updates.out, guests.out, site.program.config]) assert.ok(text.includes(crmLine), text);
-  for (const text of [house.out, guests.out, site.program.config]) assert.ok(text.includes(houseLine), text);
+  for (const text of [house.out, guests.out]) assert.ok(text.includes(houseLine), text);
 });

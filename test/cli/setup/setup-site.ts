@@ -16,6 +16,8 @@ export class SetupSite {
   readonly timer = { isOn: false, calendars: [] as readonly string[] };
   readonly mails: string[] = [];
   isMailBroken = false;
+  /** Replaces parts of the environment, such as its files. */
+  environment: Partial<CliEnvironment> = {};
 
   private constructor(readonly program: SimulatedProgram) {}
 
@@ -42,6 +44,7 @@ export class SetupSite {
       openTimer: () => Promise.resolve(this.#openTimer()),
       loadReceivers: this.#loadReceivers,
       readText: (file) => Promise.resolve(Buffer.from(this.program.written.get(file) ?? this.program.config).toString()),
+      ...this.environment,
     });
     return { exit, questions, text: `${out} ${err}`.replaceAll(/\s+/g, ' ') };
   }

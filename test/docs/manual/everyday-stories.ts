@@ -95,7 +95,8 @@ export const everydayStories: readonly Story[] = [
       await owner.waitUntil(6);
       owner.world.addGuest(120, container('crm', {}, { kind: 'qemu', config: { agent: '1' } }));
       await owner.waitUntil(6, '12:05');
-      for (const number of [1, 2]) await owner.follow(number);
+      await owner.follow(1, { answers: ['', 'y', '', '', ''] });
+      await owner.follow(2);
       await finishWithoutAlarm(owner);
       assert.deepEqual([listUpgrades(owner, 'crm'), getGuest(owner, 'crm').snapshotTakenAtMs.size], [['Thu Apr 02 03'], 1]);
     },
