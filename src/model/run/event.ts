@@ -68,6 +68,8 @@ export type RunEvent =
        * the nodes that need it (`upgrade: none`).
        */
       readonly rebootOnly?: 'all' | 'due';
+      /** The settings that options have overridden for this run (`--no-reboot`, `--pause-after-first-node`). */
+      readonly overrides?: { readonly reboot?: 'never'; readonly after_first_node?: 'wait' };
       /** If this is set, the run only drains this node for manual maintenance (`proxroll drain`). */
       readonly manualNode?: string;
       /** If this is set, the run only takes an update back on one node (`proxroll rollback`). */
