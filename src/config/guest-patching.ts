@@ -1,6 +1,12 @@
 /** Decides from `guests.patch` whether a guest is patched, and with which settings. */
 import { resolveGuestSetting, type SelectedSetting, type SelectedValue } from '../model/guest-selectors/selected-setting.ts';
-import { findGuestName, isSameTag, parseGuestSelector, type SelectableGuest } from '../model/guest-selectors/selector.ts';
+import {
+  findGuestName,
+  formatGuestSelector,
+  isSameTag,
+  parseGuestSelector,
+  type SelectableGuest,
+} from '../model/guest-selectors/selector.ts';
 import { formatList } from '../model/text/format.ts';
 import { parsePatchSwitch, type GuestPatchEntry } from './sections/guest-patch.ts';
 import type { Config } from './sections/top-level.ts';
@@ -68,6 +74,9 @@ export function decideGuestSelection({ guests: { patch } }: GuestsConfig, guest:
   if (never.kind === 'set') return isBroad ? { kind: 'unselected' } : { kind: 'forbidden', selector: never.selector };
   if (never.kind === 'unknown') return never;
   if (choice.kind === 'conflict') return { kind: 'conflict', conflict: { selectors: listSelectors(choice.entries) } };
+  const byName = formatGuestSelector({ kind: 'name', name: findGuestName(guest) ?? '' });
+  if (choice.kind === 'set' && choice.selector === `${guest.vmid}` && patch[byName] === false)
+    return { kind: 'conflict', conflict: { selectors: [byName, choice.selector] } };
   return choice.kind === 'unknown' ? choice : { kind: 'selected' };
 }
 
@@ -134,6 +143,7 @@ export function describePatchConflict(
   const why = `${keys} disagree about ${setting ?? 'whether to patch it'}`;
   const isOneTag = selectors.every((selector) => isSameTag(selector, selectors[0] ?? ''));
   if (isOneTag) return { why, remedy: 'keep only one of these entries, because tags match in any letter case' };
+  if (selectors.includes(`${vmid}`)) return { why, remedy: 'give the guest one entry' };
   const lastResort = 'or remove one of the tags from the guest';
   if (setting === undefined) return { why, remedy: `decide with ${key}: ${ownName} or ${key}: false, ${lastResort}` };
   const hasEntry = findGuestConfigByVmid(config, vmid) !== undefined;

@@ -84,6 +84,7 @@ test('leaves what the owner has edited or added', async () => {
 
 test("withdraws the second entry of a guest that the owner's first one excludes", async () => {
   const site = await createSite(written.replace(/docker: .*/, 'docker: false'));
+  assert.match((await site.program.calls(['plan', 'docker'])).out.replaceAll(/\s+/g, ' '), /disagree about whether to patch it/);
   await site.setUp(undefined, '--nodes', 'schedule');
   assert.deepEqual(
     site.listSettings().filter((line) => line.includes('docker')),
