@@ -6,7 +6,7 @@ import { sanitizeForTerminal } from '../report/terminal/terminal.ts';
 import type { RunRequest } from '../engine/service-options/run-request.ts';
 import type { CliActions, CliEnvironment, CliRequiredAccess, GlobalCliOptions } from './interfaces.ts';
 import { Exit, type ExitCode } from './errors/exit-codes.ts';
-import type { NodeAndStageFilterOptions } from './options/options.ts';
+import { readRunOverrides, type NodeAndStageFilterOptions } from './options/options.ts';
 import { InvalidConfigError } from './errors/errors.ts';
 import { toRebootOnlyConfig } from '../config/node-settings.ts';
 import { renderJson, type JsonType } from './json/json-type.ts';
@@ -93,9 +93,10 @@ export class CliSession {
   setRunScope(options: NodeAndStageFilterOptions & Pick<RunRequest, 'accept'>, targets: readonly string[] = []): void {
     assertScheduleDecidesScope(options, targets);
     const { schedule, stage: stages, rebootOnly, renew, accept } = options;
+    const overrides = readRunOverrides(options);
     this.globals = {
       ...this.globals,
-      ...omitUndefined({ schedule, stages, rebootOnly, renew, accept }),
+      ...omitUndefined({ schedule, stages, rebootOnly, overrides, renew, accept }),
       ...(targets.length === 0 ? {} : { targets }),
     };
   }
@@ -107,8 +108,8 @@ export class CliSession {
 
   /** Returns the options of this invocation that affect the run, which excludes `--debug`. */
   buildRunRequest(nodes: readonly string[]): RunRequest {
-    const { configFile, targets, schedule, stages, rebootOnly, renew } = this.globals;
-    return { nodes, ...omitUndefined({ configFile, targets, schedule, stages, rebootOnly, renew }) };
+    const { configFile, targets, schedule, stages, rebootOnly, overrides, renew } = this.globals;
+    return { nodes, ...omitUndefined({ configFile, targets, schedule, stages, rebootOnly, overrides, renew }) };
   }
 
   /** Returns the width and colour settings for text on stdout. */

@@ -1,5 +1,6 @@
 /** Describes every key of the configuration for `proxroll explain`, including the keys inside entries such as `hooks.NAME`. */
 import { isDeepStrictEqual } from 'node:util';
+import { findByDescription } from '../model/text/description-search.ts';
 import { describeType, getJsonSchema, listConfigKeys, listSchemaVariants, type JsonSchema } from './schema-keys.ts';
 
 /** In a path, this stands for a name or selector that the owner chooses. */
@@ -48,6 +49,15 @@ export function findExplainedKey(path: readonly string[]): string | undefined {
   if (path.length === 0) return undefined;
   const found = listKeyReferences().find((reference) => matchesPath(path, reference.path));
   return found === undefined ? findExplainedKey(path.slice(0, -1)) : formatShortKey(found.path);
+}
+
+/** Returns the key whose description fits a guessed name. Inside a section or an entry, only the keys below it are meant. */
+export function findKeyByDescription(guess: string, parent: readonly string[] = []): string | undefined {
+  const references = listKeyReferences().filter(
+    ({ path }) => path.length > parent.length && matchesPath(parent, path.slice(0, parent.length)),
+  );
+  const keys = references.map(({ path, description }) => ({ name: [...parent, ...path.slice(parent.length)].join('.'), description }));
+  return findByDescription(guess, keys)?.name;
 }
 
 export function formatShortKey(path: readonly string[]): string {

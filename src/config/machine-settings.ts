@@ -74,7 +74,12 @@ export function findMachineConfig(config: Pick<RunConfig, 'machines'>, { machine
 /** A guest that has an entry under `machines` takes nothing from `guests.patch`. */
 export function getGuestSettings(config: GuestsAndMachinesConfig, guest: SelectableGuest): MachineSettings {
   const own = findMachineConfigByVmid(config, guest.vmid)?.[1] ?? resolveGuestPatchSettings(config, guest);
-  return limitMachineSettings(own, config.spec?.schedule);
+  return limitToRun(own, config);
+}
+
+function limitToRun(settings: MachineSettings, { spec }: Pick<GuestsAndMachinesConfig, 'spec'>): MachineSettings {
+  const limited = limitMachineSettings(settings, spec?.schedule);
+  return spec?.overrides?.reboot === undefined ? limited : { ...limited, reboot: spec.overrides.reboot };
 }
 
 /** Replaces the name, tags and pool that a guest had at the time of the plan with the current ones, if they are all known. */
@@ -87,7 +92,7 @@ export function withCurrentGuest(machine: SelectableMachine, guests: QueryResult
 /** A host without an entry under `machines`, such as a network device, has the default settings. */
 export function getMachineSettings(config: GuestsAndMachinesConfig, machine: SelectableMachine): MachineSettings {
   if (machine.kind === 'guest') return getGuestSettings(config, machine.guest);
-  return limitMachineSettings(findMachineConfig(config, machine) ?? defaultMachineSettings, config.spec?.schedule);
+  return limitToRun(findMachineConfig(config, machine) ?? defaultMachineSettings, config);
 }
 
 /** Returns the configuration with the global settings overridden by those of one machine. */

@@ -5,6 +5,7 @@ import type { NodeEntry } from './sections/nodes.ts';
 import type { Config } from './sections/top-level.ts';
 import type { MachineSettings } from './guest-patching.ts';
 import { amendRunSpec, type RunConfig } from './run-config.ts';
+import type { RunOverrides } from '../model/run/run-overrides.ts';
 import type { WithRunSpec } from '../model/run/run-spec.ts';
 
 export interface Schedule {
@@ -74,6 +75,16 @@ export function applyRunSchedule(config: Config, schedule: RunSchedule | undefin
     }),
   ]);
   return amendRunSpec({ ...config, upgrade, reboot, windows: [...windows], timer, nodes: Object.fromEntries(nodes) }, { schedule });
+}
+
+/** `--no-reboot` also overrules a node's own setting. Guests and other machines follow the specification. */
+export function applyRunOverrides(config: RunConfig, overrides: RunOverrides | undefined): RunConfig {
+  if (overrides === undefined) return config;
+  const nodes = Object.entries(config.nodes).map(([node, own]): [string, NodeEntry] => [
+    node,
+    omitUndefined({ ...own, reboot: keepIfNarrower(rebootsByExtent, own.reboot, overrides.reboot) }),
+  ]);
+  return amendRunSpec({ ...config, ...overrides, nodes: Object.fromEntries(nodes) }, { overrides });
 }
 
 /** Applies a schedule's `upgrade` and `reboot` to the settings of a guest or another machine. */

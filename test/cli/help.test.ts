@@ -62,29 +62,34 @@ const helps: readonly [argv: string, text: string][] = [
     show the plan, ask for confirmation, then start the run and show its progress
 
     Arguments:
-      machine                limit the run to a node, a guest (110, pihole, tag:web,
-                             pool:prod, type:ct, type:vm) or a name under machines;
-                             can be repeated
+      machine                   limit the run to a node, a guest (110, pihole,
+                                tag:web, pool:prod, type:ct, type:vm) or a name
+                                under machines; can be repeated
 
     Options:
-      --dry-run              show the steps of a run without changing anything
-      --node <node>          limit the run to this node; can be repeated
-      --stage <name>         limit the run to this stage: nodes, guests, machines,
-                             unifi, certificates or exporters; can be repeated
-      --schedule <schedule>  use the targets and settings of this schedule
-      --accept <id>          override the failed check with this id, for this run
-                             only; can be repeated
-      --reason <text>        why you do this, such as a ticket number; the journal
-                             and the report record it
-      --plan <digest>        run this plan without asking; abort if the plan has
-                             changed
-      --now                  ignore the maintenance windows for this run
-      --reboot-only          only reboot: every node, and the guests that need it
-      --renew                renew every certificate, even if it is not due for
-                             renewal
-      -y, --yes              do not ask for confirmation
-      --json                 print the outcome as JSON; needs --yes or --dry-run
-      -h, --help             show this help
+      --dry-run                 show the steps of a run without changing anything
+      --node <node>             limit the run to this node; can be repeated
+      --stage <name>            limit the run to this stage: nodes, guests,
+                                machines, unifi, certificates or exporters; can be
+                                repeated
+      --schedule <schedule>     use the targets and settings of this schedule
+      --accept <id>             override the failed check with this id, for this run
+                                only; can be repeated
+      --reason <text>           why you do this, such as a ticket number; the
+                                journal and the report record it
+      --no-reboot               install the updates, but reboot no node, guest or
+                                other machine
+      --pause-after-first-node  wait for proxroll resume once the first node is
+                                patched
+      --plan <digest>           run this plan without asking; abort if the plan has
+                                changed
+      --now                     ignore the maintenance windows for this run
+      --reboot-only             only reboot: every node, and the guests that need it
+      --renew                   renew every certificate, even if it is not due for
+                                renewal
+      -y, --yes                 do not ask for confirmation
+      --json                    print the outcome as JSON; needs --yes or --dry-run
+      -h, --help                show this help
     `,
   ],
   [
@@ -105,6 +110,10 @@ const helps: readonly [argv: string, text: string][] = [
                                        machines, unifi, certificates or exporters;
                                        can be repeated
       --schedule <schedule>            use the targets and settings of this schedule
+      --no-reboot                      install the updates, but reboot no node,
+                                       guest or other machine
+      --pause-after-first-node         wait for proxroll resume once the first node
+                                       is patched
       --accept <id>                    plan a run that overrides the failed check
                                        with this id; can be repeated
       --reboot-only                    plan a run that installs nothing and only

@@ -458,7 +458,7 @@ function listForwardedOptions(request: string): readonly string[] {
     (word, index, words) =>
       // The targets come before all options.
       words.slice(0, index + 1).every((one) => /^[^-]/.test(one)) ||
-      ['--now', '--reboot-only', '--no-save'].includes(word) ||
+      ['--now', '--reboot-only', '--no-save', '--no-reboot', '--pause-after-first-node'].includes(word) ||
       [word, words[index - 1]].some((one) =>
         [
           '--accept',

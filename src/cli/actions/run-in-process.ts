@@ -31,7 +31,7 @@ export async function executeRunInProcess(
     warn,
   }: Pick<CliActionDependencies, 'listener' | 'redact' | 'warn'> & {
     readonly stop: AbortSignal;
-    readonly requested: Pick<RunOptions, 'stages' | 'rebootOnly'>;
+    readonly requested: Pick<RunOptions, 'stages' | 'rebootOnly' | 'overrides'>;
     /** It is missing unless a command has started the service. */
     readonly requester: Requester | undefined;
     readonly caller: string | undefined;
@@ -95,10 +95,12 @@ export async function executeRunInProcess(
 
 function selectsWork(
   { nodes, targets = [], schedule, trigger }: StartRunOptions,
-  { stages = [], rebootOnly }: Pick<RunOptions, 'stages' | 'rebootOnly'>,
+  { stages = [], rebootOnly, overrides }: Pick<RunOptions, 'stages' | 'rebootOnly' | 'overrides'>,
 ): boolean {
   const { kind: _kind, ...wishes } = trigger;
-  return [nodes, targets, stages, Object.keys(wishes)].some(({ length }) => length > 0) || (schedule ?? rebootOnly) !== undefined;
+  return (
+    [nodes, targets, stages, Object.keys(wishes)].some(({ length }) => length > 0) || (schedule ?? rebootOnly ?? overrides) !== undefined
+  );
 }
 
 /** `proxroll resume` refuses a drained node, and a run whose journal cannot be read. The error that is being reported says why. */

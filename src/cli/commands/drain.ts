@@ -36,7 +36,9 @@ interface DrainOptions extends UndrainOptions {
 }
 
 export function addDrainCommands(program: Command, session: CliSession): void {
-  addReasonOption(addAcceptOption(program.command('drain <node>').description('empty a node, so that you can work on it or power it off')))
+  addReasonOption(
+    addAcceptOption(program.command('drain <node>').description('empty a node for maintenance, by migrating or shutting down its guests')),
+  )
     .option('--if-needed', 'succeed without a change if the node is already drained, and still empty')
     .option('--dry-run', 'show the plan without changing anything')
     .option('-y, --yes', 'do not ask for confirmation')

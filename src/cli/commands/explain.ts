@@ -12,6 +12,7 @@ import { cmd, replaceInText, rich, type RichText } from '../../model/text/rich-t
 import { formatInlineYaml } from '../../config/format.ts';
 import {
   findExplainedKey,
+  findKeyByDescription,
   findKeyReferences,
   formatShortKey,
   listKeyReferences,
@@ -56,7 +57,8 @@ function explainWord(word: string, width: number): Paragraphs {
   if (code !== undefined) return [...explainKeys(keys, width), keys.length === 0 ? [] : [`The code ${word}`], ...explainCode(code, width)];
   if (keys.length > 0) return explainKeys(keys, width);
   const keyWords = listKeyReferences().flatMap(({ path }) => [formatShortKey(path), ...path.slice(-1)]);
-  const suggestion = findClosestMatch(word, [...codes.keys(), ...keyWords]) ?? findExplainedKey(word.split('.'));
+  const suggestion =
+    findClosestMatch(word, [...codes.keys(), ...keyWords]) ?? findExplainedKey((findKeyByDescription(word) ?? word).split('.'));
   const next =
     suggestion === undefined
       ? rich`see them all with: ${cmd`proxroll explain`}`

@@ -19,6 +19,7 @@ import {
   hasJsonOption,
   addAcceptOption,
   addNodeAndStageOptions,
+  addOverrideOptions,
   addTargetsArgument,
   type NodeAndStageFilterOptions,
 } from '../options/options.ts';
@@ -37,7 +38,7 @@ import { spellNodeOption } from '../options/machine-argument.ts';
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
   addAcceptOption(
-    addScheduleOption(addNodeAndStageOptions(addTargetsArgument(plan))),
+    addOverrideOptions(addScheduleOption(addNodeAndStageOptions(addTargetsArgument(plan)))),
     'plan a run that overrides the failed check with this id; can be repeated',
   )
     .option('--reboot-only', 'plan a run that installs nothing and only reboots')

@@ -17,6 +17,7 @@ import {
   addScheduleOption,
   addAcceptOption,
   addNodeAndStageOptions,
+  addOverrideOptions,
   addReasonOption,
   addTargetsArgument,
   type NodeAndStageFilterOptions,
@@ -62,7 +63,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
     .command('run')
     .description('show the plan, ask for confirmation, then start the run and show its progress')
     .option('--dry-run', 'show the steps of a run without changing anything');
-  addReasonOption(addAcceptOption(addScheduleOption(addNodeAndStageOptions(addTargetsArgument(run)))))
+  addOverrideOptions(addReasonOption(addAcceptOption(addScheduleOption(addNodeAndStageOptions(addTargetsArgument(run))))))
     .option('--plan <digest>', 'run this plan without asking; abort if the plan has changed')
     .option('--now', 'ignore the maintenance windows for this run')
     .option('--reboot-only', 'only reboot: every node, and the guests that need it')

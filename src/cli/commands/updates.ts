@@ -3,6 +3,8 @@ import { parseCveId } from '../../model/cves/cve-id.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import { searchInventoryForCve } from '../../model/inventory/search.ts';
 import { assessInventory, isProblemOfRow, type AssessedRow } from '../../model/inventory/status.ts';
+import { summarizeRows } from '../../model/inventory/machine-summary.ts';
+import { formatUpdatesCsv } from '../../report/updates/csv.ts';
 import { formatCveSearch } from '../../report/updates/cve-search.ts';
 import { formatMachineUpdates } from '../../report/updates/details.ts';
 import { buildInventoryJson, buildUnknownInventoryJson } from '../../report/updates/json.ts';
@@ -28,6 +30,7 @@ interface UpdatesOptions {
   readonly accept?: true;
   readonly afterRun?: true;
   readonly json?: true;
+  readonly csv?: true;
 }
 
 export function addUpdatesCommand(program: Command, session: CliSession): void {
@@ -44,8 +47,9 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
       ).conflicts(['cve', 'refresh', 'json']),
     )
     .option('--json', 'print the result as JSON')
+    .addOption(new Option('--csv', 'print a table for a spreadsheet, with one row for each machine').conflicts(['json', 'cve', 'accept']))
     .addOption(new Option('--after-run', 'only update the inventory and the metrics, as proxroll-inventory.service does').hideHelp())
-    .action(async (name: string | undefined, { cve, refresh, accept, afterRun, json }: UpdatesOptions) => {
+    .action(async (name: string | undefined, { cve, refresh, accept, afterRun, json, csv }: UpdatesOptions) => {
       if (afterRun) return (await session.connect()).inspectAfterRun();
       if (accept) return acceptMachine(name, session);
       const actions = await (refresh ? session.connect() : session.connectForRecords());
@@ -60,7 +64,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
       const nowMs = session.environment.clock.now();
       const options = session.textOptions();
       const all = { inventory: await actions.readInventory(), problems: await actions.readOpenProblems(), outlooks: [] };
-      const isText = !json && cve === undefined;
+      const isText = !json && !csv && cve === undefined;
       const { inventory: stored, problems, outlooks } = name === undefined ? all : await selectMachine(name, all, isText, session, actions);
       if (isText && problems.length > 0) {
         session.print(
@@ -71,6 +75,8 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
         // A certificate or a network device has no row.
         if (name !== undefined && stored.known && stored.value.rows.length === 0) return;
       }
+      if (!stored.known && csv)
+        throw new CommandRefusedError('the updates are unknown, so there is no table', stored.why, cmd`proxroll updates --refresh --csv`);
       if (!stored.known)
         return json
           ? session.printJson(inventoryOutput, buildUnknownInventoryJson(stored.why))
@@ -83,6 +89,8 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
         return json ? session.printJson(cveSearchOutput, search) : session.print(formatCveSearch(search, options));
       }
       const timer = await readTimerOutlook(actions, nowMs);
+      if (csv && inventory.guestListError !== undefined) session.printNotice(`proxroll: ${inventory.guestListError}`);
+      if (csv) return session.print(formatUpdatesCsv(summarizeRows(assessment.rows, timer, nowMs)));
       if (json) return session.printJson(inventoryOutput, buildInventoryJson(inventory, assessment, timer, nowMs, name !== undefined));
       if (name === undefined) return session.print(formatInventoryOverview(inventory, assessment, timer, nowMs, options));
       const findOutlook = ({ row }: AssessedRow) => outlooks.find((outlook) => outlook.row.title === row.title);

@@ -1,6 +1,7 @@
 /** Suggests the one command that was most likely meant by an unknown one. */
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
-import { listTopLevelKeys } from '../../config/key-reference.ts';
+import { findExplainedKey, findKeyByDescription, listTopLevelKeys } from '../../config/key-reference.ts';
+import { findByDescription, type Described } from '../../model/text/description-search.ts';
 
 /** Other tools use these words for what proxroll's commands do. A similar spelling would mislead here: `update` installs nothing here. */
 const guessedCommands: readonly (readonly [guesses: string, command: string, note?: string])[] = [
@@ -27,12 +28,20 @@ const guessedCommands: readonly (readonly [guesses: string, command: string, not
 /**
  * Formats the usage error for an unknown command.
  *
- * @param commands The names of the commands that exist.
+ * @param commands - The commands that exist.
+ * @param options - Their subcommands and options, each named as it is typed. They count only if no command fits.
  */
-export function formatUnknownCommand(word: string, commands: readonly string[]): string {
+export function formatUnknownCommand(word: string, commands: readonly Described[], options: readonly Described[]): string {
   const guess = guessedCommands.find(([guesses]) => guesses.split(' ').includes(word.toLowerCase()));
-  const explainSetting = listTopLevelKeys().includes(word) ? `explain ${word}` : undefined;
-  const [, command = findClosestMatch(word, commands) ?? explainSetting, note] = guess ?? [];
+  const [, command = findMeantCommand(word, commands, options), note] = guess ?? [];
   const suggestion = command === undefined ? '' : `\n(Did you mean ${command}?${note === undefined ? '' : ` ${note}`})`;
   return `error: unknown command '${word}'${suggestion}`;
+}
+
+function findMeantCommand(word: string, commands: readonly Described[], options: readonly Described[]): string | undefined {
+  const names = commands.map(({ name }) => name);
+  const named = findClosestMatch(word, names) ?? (listTopLevelKeys().includes(word) ? `explain ${word}` : undefined);
+  const described = named ?? (findByDescription(word, commands) ?? findByDescription(word, options))?.name;
+  const key = described === undefined ? findKeyByDescription(word) : undefined;
+  return key === undefined ? described : `explain ${findExplainedKey(key.split('.'))}`;
 }

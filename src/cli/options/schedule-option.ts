@@ -21,13 +21,14 @@ export function getScheduleSettingsOrThrow(config: RunConfig, name: string | und
 
 /** The plan of a schedule can be approved for the timer, so no other option may change what it covers. */
 export function assertScheduleDecidesScope(
-  { schedule, node = [], stage, rebootOnly, renew }: NodeAndStageFilterOptions,
+  { schedule, node = [], stage, rebootOnly, renew, reboot }: NodeAndStageFilterOptions,
   targets: readonly string[],
 ): void {
-  if (schedule === undefined || (targets.length + node.length === 0 && (stage ?? rebootOnly ?? renew) === undefined)) return;
+  if (schedule === undefined || (targets.length + node.length === 0 && reboot !== false && (stage ?? rebootOnly ?? renew) === undefined))
+    return;
   throw new CommandRefusedError(
     'a schedule decides what its run covers',
-    '--schedule cannot be combined with targets, --node, --stage, --reboot-only or --renew',
+    '--schedule cannot be combined with targets, --node, --stage, --reboot-only, --no-reboot or --renew',
     'leave out either --schedule or the others',
   );
 }

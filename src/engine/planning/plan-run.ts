@@ -128,10 +128,10 @@ function runsUnderTimerApproval({ config }: Runtime, state: RunState, trigger: R
 
 async function createPlanChangedPause(requested: string, plan: Plan, context: RunContext): Promise<PauseError> {
   const { runtime } = context;
-  const { only, targets, rebootOnly, manualNode, rollback, guestRollback, schedule } = context.state();
+  const { only, targets, rebootOnly, manualNode, rollback, guestRollback, schedule, overrides } = context.state();
   const scope = {
     ...(targets === undefined ? { nodes: only } : { nodes: [], targets: targets.requested }),
-    ...omitUndefined({ stages: runtime.config.spec?.scope.stages, renew: runtime.renew }),
+    ...omitUndefined({ stages: runtime.config.spec?.scope.stages, renew: runtime.renew, overrides }),
     ...(rebootOnly === 'all' ? { rebootOnly: true as const } : {}),
   };
   const request = schedule === undefined ? scope : { nodes: [], schedule: schedule.name };

@@ -1,4 +1,5 @@
 /** Executes the remaining steps of a run until it ends or pauses. The caller must already hold the local lock and the cluster lock. */
+import type { RunOverrides } from '../../model/run/run-overrides.ts';
 import { setMaxListeners } from 'node:events';
 import { runQueries } from '../../clients/core/query.ts';
 import { isShuttingDownQuery, unitStateQuery } from '../../clients/linux/systemd/systemd.ts';
@@ -78,6 +79,8 @@ export interface RunOptions {
   readonly stages?: readonly string[];
   /** Set by `--reboot-only`. It is ignored when a run is resumed. */
   readonly rebootOnly?: true;
+  /** They are ignored when a run is resumed. */
+  readonly overrides?: RunOverrides;
   /** The targets from the command line. They are ignored when a run is resumed. */
   readonly targets?: readonly string[];
   /** The name given with `--schedule`. It is ignored when a run is resumed, and when the timer starts one. */

@@ -32,7 +32,9 @@ export async function listMachinesPatchedSince(
   const doesAsMuch = ({ upgrade = 'full', reboot = own.reboot }: Partial<RunSchedule> = {}): boolean =>
     ['full', own.upgrade].includes(upgrade) && (reboot !== 'never' || own.reboot === 'never');
   const runs = await readRunsSince(store, headers, sinceMs);
-  return runs.flatMap((state) => (doesAsMuch(state.schedule) ? listPatchedMachines(state, own.upgrade === 'none') : []));
+  return runs.flatMap((state) =>
+    doesAsMuch({ ...state.schedule, ...state.overrides }) ? listPatchedMachines(state, own.upgrade === 'none') : [],
+  );
 }
 
 async function readRunsSince(store: StateStore, headers: readonly RunHeader[], sinceMs: number): Promise<readonly RunState[]> {

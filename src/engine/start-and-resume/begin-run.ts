@@ -47,7 +47,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
   if (lockResult.kind === 'blocked') options.onFindings(lockResult.findings, initialState);
   if (lockResult.kind !== 'taken') return lockResult;
   return runThenReleaseLock(store, lockResult.lock, async () => {
-    const { purpose, scope, schedule } = getRunSpec(runtime.config);
+    const { purpose, scope, schedule, overrides } = getRunSpec(runtime.config);
     const { only, stages, targets, completedMachines } = scope;
     const began = {
       run,
@@ -55,7 +55,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
       bootId: getNodeBootId(initialState, initialState.ownNode),
       cluster: initialState.membership.kind === 'cluster' ? initialState.membership.name : initialState.ownNode,
       only,
-      ...omitUndefined({ stages, targets, schedule, completedMachines, approved: decision.approved, by: options.by }),
+      ...omitUndefined({ stages, targets, schedule, overrides, completedMachines, approved: decision.approved, by: options.by }),
       ...omitUndefined({ reason: options.reason, isDirectStart: options.isDirectStart }),
       ...(refreshed.length === 0 ? {} : { refreshed }),
       ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const, ...omitUndefined({ dueAtMs: options.trigger.dueAtMs }) } : {}),

@@ -30,7 +30,7 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 import type { GuestRollbackRequest } from '../../model/run/guest-rollback.ts';
 import { awaitsLateNode } from '../paused-runs/returned-node.ts';
 
-export interface StartRequest extends Pick<RunOptions, 'trigger' | 'run' | 'schedule' | 'only' | 'stages' | 'rebootOnly'> {
+export interface StartRequest extends Pick<RunOptions, 'trigger' | 'run' | 'schedule' | 'only' | 'stages' | 'rebootOnly' | 'overrides'> {
   readonly turn: ScheduleTurn;
   readonly config: Config;
   readonly hold?: ClusterHold | undefined;

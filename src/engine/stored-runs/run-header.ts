@@ -11,6 +11,7 @@ const firstLineSchema = z.object({
     only: z.array(z.string()),
     trigger: z.literal('timer').optional(),
     schedule: z.object({ name: z.string() }).optional(),
+    overrides: z.object({ reboot: z.string().optional() }).optional(),
   }),
 });
 
@@ -50,7 +51,8 @@ function parseHeader(run: string, line: string): RunHeader {
     const { data } = firstLineSchema.safeParse(JSON.parse(line));
     if (data === undefined) return { run };
     const { event } = data;
-    const isUnrestricted = event.only.length === 0 && restrictions.every((field) => event[field] === undefined);
+    const isUnrestricted =
+      event.only.length === 0 && event.overrides?.reboot === undefined && restrictions.every((field) => event[field] === undefined);
     return { run, beganAtMs: data.at, trigger: event.trigger, schedule: event.schedule?.name, isUnrestricted };
   } catch (error) {
     if (error instanceof SyntaxError) return { run };

@@ -9,8 +9,8 @@ import type { RunState } from '../journal/run-state.ts';
  * Names the machine, so that the command disrupts no other. It repeats the whole run for a machine that is no target, and for a schedule
  * with its own `upgrade` or `reboot`, because a run for the machine alone would do more than those allow.
  */
-export function formatMachineRetryCommand(title: string, state: Pick<RunState, 'plan' | 'targets' | 'schedule'>): RichText {
-  const hasOwnSettings = (state.schedule?.upgrade ?? state.schedule?.reboot) !== undefined;
+export function formatMachineRetryCommand(title: string, state: Pick<RunState, 'plan' | 'targets' | 'schedule' | 'overrides'>): RichText {
+  const hasOwnSettings = (state.schedule?.upgrade ?? state.schedule?.reboot ?? state.overrides?.reboot) !== undefined;
   const target = hasOwnSettings ? undefined : findTarget(title, state);
   return target === undefined ? cmd`proxroll ${formatCommandWithScope('run', state)}` : cmd`proxroll run ${target}`;
 }

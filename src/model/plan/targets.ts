@@ -1,4 +1,5 @@
 /** Targets limit a plan or a run to some nodes, guests and other machines, as in `proxroll run pve2 tag:web`. */
+import { formatOverrideOptions, type RunOverrides } from '../run/run-overrides.ts';
 import { formatTruncatedList } from '../text/truncated-list.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
 import type { RunSchedule } from '../schedules/run-schedule.ts';
@@ -51,8 +52,17 @@ export function formatRunScope({ only, targets }: { readonly only: readonly stri
 /** Returns a subcommand for advice, such as `run tag:web`, so that following the advice patches nothing else. */
 export function formatCommandWithScope<C extends 'plan' | 'run' | 'rehearse'>(
   command: C,
-  { targets, schedule }: { readonly targets?: RunTargets | undefined; readonly schedule?: RunSchedule | undefined },
+  {
+    targets,
+    schedule,
+    overrides,
+  }: {
+    readonly targets?: RunTargets | undefined;
+    readonly schedule?: RunSchedule | undefined;
+    readonly overrides?: RunOverrides | undefined;
+  },
 ): C | `${C} ${string}` {
   if (schedule !== undefined) return `${command} --schedule ${schedule.name}`;
-  return targets === undefined ? command : `${command} ${posixQuoteAll(targets.requested)}`;
+  const words = [...(targets?.requested ?? []), ...(command === 'rehearse' ? [] : formatOverrideOptions(overrides))];
+  return words.length === 0 ? command : `${command} ${posixQuoteAll(words)}`;
 }

@@ -4,6 +4,7 @@ import type { ApprovedVersions } from '../packages/approved-versions.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { RunTargets } from '../plan/targets.ts';
 import { findInterventionNode, readStoredPurpose, type RunPurpose, type StoredPurpose } from './purpose.ts';
+import type { RunOverrides } from './run-overrides.ts';
 import type { Rollback } from './rollback.ts';
 import type { RunSchedule } from '../schedules/run-schedule.ts';
 
@@ -12,6 +13,7 @@ export interface RunSpec {
   readonly scope: RunScope;
   /** The settings of a named schedule. A run keeps them even if the schedule is edited or removed. */
   readonly schedule?: RunSchedule | undefined;
+  readonly overrides?: RunOverrides | undefined;
   /** This is added when the run is set up, because the schedule's settings decide whether it needs one. */
   readonly approval?: RunApproval | undefined;
 }
@@ -39,18 +41,26 @@ export type WithRunSpec = {
   readonly spec?: RunSpec;
 };
 
-interface SpecRequest extends Partial<Omit<RunScope, 'targets'>>, Pick<RunSpec, 'schedule'> {
+interface SpecRequest extends Partial<Omit<RunScope, 'targets'>>, Pick<RunSpec, 'schedule' | 'overrides'> {
   readonly rebootOnly?: true | undefined;
   readonly drain?: string | undefined;
 }
 
 /** Specifies a new run. Its targets are added later, because they can only be resolved against the cluster. */
-export function specifyRequestedRun({ drain, rebootOnly, only = [], stages, completedMachines, schedule }: SpecRequest): RunSpec {
+export function specifyRequestedRun({
+  drain,
+  rebootOnly,
+  only = [],
+  stages,
+  completedMachines,
+  schedule,
+  overrides,
+}: SpecRequest): RunSpec {
   const spec: RunSpec =
     drain === undefined
       ? { purpose: { kind: rebootOnly ? 'reboot-only' : 'patch' }, scope: { only, ...omitUndefined({ stages, completedMachines }) } }
       : specifyIntervention({ kind: 'drain', node: drain });
-  return { ...spec, ...omitUndefined({ schedule }) };
+  return { ...spec, ...omitUndefined({ schedule, overrides }) };
 }
 
 export function specifyIntervention(purpose: RunPurpose): RunSpec {
@@ -64,10 +74,10 @@ export function specifyIntervention(purpose: RunPurpose): RunSpec {
 }
 
 /** Reads the specification from a run's `run.began` event, or from its state. */
-export function specifyStoredRun(began: StoredPurpose & RunScope & Pick<RunSpec, 'schedule'>): RunSpec {
-  const { only, stages, targets, completedMachines, schedule } = began;
+export function specifyStoredRun(began: StoredPurpose & RunScope & Pick<RunSpec, 'schedule' | 'overrides'>): RunSpec {
+  const { only, stages, targets, completedMachines, schedule, overrides } = began;
   const scope = { only, ...omitUndefined({ stages, targets, completedMachines }) };
-  return { purpose: readStoredPurpose(began), scope, ...omitUndefined({ schedule }) };
+  return { purpose: readStoredPurpose(began), scope, ...omitUndefined({ schedule, overrides }) };
 }
 
 const fullPatchRun: RunSpec = { purpose: { kind: 'patch' }, scope: { only: [] } };

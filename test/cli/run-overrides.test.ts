@@ -1,0 +1,50 @@
+/** `--no-reboot` and `--pause-after-first-node` bind one run, also after it is resumed, and no other. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeSpec } from '../../sim/world/spec.ts';
+import { container } from './setup/setup-site.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const pending = [{ name: 'nano', from: '8.4-1', to: '8.4-2' }];
+const node: NodeSpec = { newKernel: '6.14.11-5-pve', pending };
+
+async function createCluster() {
+  const guests = { 110: container('web', { pending }, { kind: 'qemu', storage: 'shared', config: { agent: '1' } }) };
+  const config = 'nodes.pve2: { reboot: always }\nguests.patch.web: { reboot: always }\n';
+  const program = await SimulatedProgram.make({
+    world: { nodes: { pve1: node, pve2: node, pve3: node }, guests },
+    ownNode: 'pve1',
+    config,
+  });
+  const done: string[] = [];
+  program.onRunEvent = (event) => void (event.type === 'node.done' && done.push(`${event.machine}${event.rebooted ? ' rebooted' : ''}`));
+  const type = async (...argv: readonly string[]): Promise<string> => {
+    const { out, err } = await program.calls(argv);
+    await program.ends();
+    return `${out}${err}`.replaceAll(/\s+/g, ' ');
+  };
+  return { program, done, type };
+}
+
+test('pauses after the first node, reboots nothing after the resume either, and leaves the reboots to the next run', async () => {
+  const { program, done, type } = await createCluster();
+  assert.match(await type('run', '--yes', '--no-reboot', '--pause-after-first-node'), /this run has --no-reboot/);
+  assert.equal(done.length, 1);
+  program.disk.files.delete('request.env');
+  await type('resume');
+  assert.deepEqual([...done].sort(), ['pve1', 'pve2', 'pve3', 'vm 110 (web)']);
+  done.length = 0;
+  await type('run', '--yes', '--node', 'pve2', '--node', 'pve3');
+  assert.deepEqual([...done].sort(), ['pve2 rebooted', 'pve3 rebooted']);
+});
+
+test('the plan advises a run with the same option', async () => {
+  const { type } = await createCluster();
+  assert.match(await type('plan', '--no-reboot'), /proxroll run --no-reboot/);
+});
+
+test('refuses --no-reboot beside --reboot-only or a schedule', async () => {
+  const { type } = await createCluster();
+  assert.match(await type('run', '--no-reboot', '--reboot-only'), /cannot be used with/);
+  assert.match(await type('run', '--no-reboot', '--schedule', 'default'), /a schedule decides what its run covers/);
+});
