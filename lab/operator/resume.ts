@@ -13,12 +13,19 @@ const pauseSchema = z.object({
   step: z.string().optional(),
 });
 
+const problemSchema = z.object({
+  vmid: z.number().optional(),
+  kind: z.string(),
+  sinceMs: z.number(),
+  dismissal: z.object({ reason: z.string().optional(), atMs: z.number() }).optional(),
+});
+
 const statusSchema = z.object({
   phase: z.string(),
   run: z.string().optional(),
   paused: pauseSchema.optional(),
   temporaryChanges: z.array(z.object({ kind: z.string(), description: z.string() })).default([]),
-  problems: z.array(z.object({ vmid: z.number().optional(), kind: z.string(), sinceMs: z.number() })).default([]),
+  problems: z.array(problemSchema).default([]),
   nodes: z.array(z.object({ machine: z.string(), outcome: z.string() })).default([]),
 });
 
