@@ -23,7 +23,6 @@ import { formatHoldSummary, isHoldActive } from '../../src/model/holds-and-freez
 import { parseSocketAddress } from '../../src/model/network/listen-address.ts';
 import { createRedactor, redactLikelySecrets } from '../../src/model/secrets/redact.ts';
 import { compareVersions } from '../../src/model/packages/version.ts';
-import { normalizeUtf8DecodedText } from '../../src/model/text/encoding.ts';
 import { SeededRandom, type RandomStream } from '../../sim/runtime/random.ts';
 import { readRecordings, type CommandRecording } from '../support/recorded.ts';
 import { everyClient } from './every-client.ts';
@@ -218,7 +217,6 @@ const others: Readonly<Record<string, (text: string) => unknown>> = {
   withCodes: escapeControlCharacters,
   withoutCodes: stripControlCharacters,
   withoutSecrets: redactLikelySecrets,
-  writtenThroughCommand: normalizeUtf8DecodedText,
 };
 
 const known = ['debian-12', 'pve-9.2', 'pve-9.2-guests', 'guests', 'proxmox-backup', 'ceph-18.2'].flatMap(readRecordings);

@@ -3,7 +3,7 @@ import { maxHoldFileBytes, type HoldPath } from '../../model/holds-and-freezes/h
 import type { FileSystemFacts, HoldFileContents, MemoryFacts } from '../../model/cluster/node.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { redactLikelySecrets } from '../../model/secrets/redact.ts';
-import { normalizeUtf8DecodedText } from '../../model/text/encoding.ts';
+import { decodeTextFile } from '../../model/text/encoding.ts';
 import {
   mutatingCommand,
   runCommandOrThrow,
@@ -246,10 +246,14 @@ export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFil
     const readErrors = errors.filter((line) => !line.includes('No such file or directory'));
     if (result.exitCode > 1 || readErrors.length > 0 || (result.exitCode === 1 && errors.length === 0)) throw fail();
     const parts = result.stdout.split(/^==> (.*) <==$/m).slice(1);
-    return parts.flatMap((path, index) =>
-      index % 2 === 0 ? [{ path, text: redactLikelySecrets(normalizeUtf8DecodedText((parts[index + 1] ?? '').trim()).trim()) }] : [],
-    );
+    return parts.flatMap((path, index) => (index % 2 === 0 ? [{ path, text: parseHoldText(parts[index + 1] ?? '') }] : []));
   });
+}
+
+/** A file that cannot be read as text holds its machine until it is removed. */
+function parseHoldText(text: string): string {
+  if (text.includes('\0')) return 'the file is not UTF-8 text, so the hold does not expire';
+  return redactLikelySecrets(decodeTextFile(Buffer.from(text)).trim());
 }
 
 /** Writes a hold file, which excludes the host from patching. An existing file at that path is overwritten. */

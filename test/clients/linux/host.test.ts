@@ -187,6 +187,16 @@ test('lists every hold file, with or without text', () => {
   );
 });
 
+test('reads a hold file as an editor saves it, and never lets one in UTF-16 expire', () => {
+  const hold = 'until: 2026-12-01\nreason: disk';
+  const read = (bytes: Buffer): unknown => parsed(host.holdFilesQuery(['/etc/a']), `==> /etc/a <==\n${bytes.toString()}`);
+  assert.deepEqual(read(Buffer.from(`\ufeff${hold.replace('\n', '\r\n')}\r\n`)), [{ path: '/etc/a', text: hold }]);
+  assert.deepEqual(read(Buffer.from(`${hold} für`, 'latin1')), [{ path: '/etc/a', text: `${hold} f\ufffdr` }]);
+  const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
+  for (const bytes of [utf16(hold), utf16(`\ufeff${hold}`), utf16(`\ufeff${hold}`).swap16()])
+    assert.deepEqual(read(bytes), [{ path: '/etc/a', text: 'the file is not UTF-8 text, so the hold does not expire' }]);
+});
+
 test('does not treat an unreadable hold file as absent', () =>
   assert.throws(
     () =>

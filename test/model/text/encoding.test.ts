@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findTextEncodingProblem, decodeTextFile, normalizeUtf8DecodedText } from '../../../src/model/text/encoding.ts';
+import { findTextEncodingProblem, decodeTextFile } from '../../../src/model/text/encoding.ts';
 
 const text = 'drain: always\n# für Sonntag\n';
 const utf16 = (marked: string) => Buffer.from(marked, 'utf16le');
@@ -26,15 +26,3 @@ const unreadable: readonly [how: string, bytes: Uint8Array][] = [
 for (const [how, bytes] of unreadable)
   test(`asks for UTF-8 in place of ${how}`, () =>
     assert.equal(findTextEncodingProblem(decodeTextFile(bytes)), 'is not UTF-8 text (UTF-16 or Latin-1?): save it as UTF-8'));
-
-test('normalizes a file printed by a command, whatever its encoding and line endings', () => {
-  const hold = 'until: 2026-12-01\nreason: disk';
-  for (const bytes of [
-    Buffer.from(hold),
-    Buffer.from(`\ufeff${hold.replaceAll('\n', '\r\n')}`),
-    utf16(`\ufeff${hold}`),
-    utf16(`\ufeff${hold}`).swap16(),
-    utf16(hold),
-  ])
-    assert.equal(normalizeUtf8DecodedText(bytes.toString('utf8')), hold);
-});
