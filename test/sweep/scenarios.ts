@@ -1,5 +1,5 @@
 /**
- * The sweep covers four fault-free scenarios and every scenario in `test/scenarios`, adding to the faults that those already have. An
+ * The sweep covers five fault-free scenarios and every scenario in `test/scenarios`, adding to the faults that those already have. An
  * injection point is identified by scenario, fault and number, so that one command reproduces it.
  */
 import { createHash } from 'node:crypto';
@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RandomStream } from '../../sim/runtime/random.ts';
 import { readLogTimeMs } from '../../sim/scenario/log-expectations.ts';
-import { runScenario } from '../../sim/scenario/runner.ts';
+import { runScenario, type AgentMain } from '../../sim/scenario/runner.ts';
 import type { ScenarioEnding } from '../../sim/scenario/runner-types.ts';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import type { Scenario } from '../../sim/scenario/scenario.ts';
@@ -15,6 +15,7 @@ import { listSweepCases, sweepFaults, runScenarioWithFault } from './faults.ts';
 import type { SweepCase, SweepMoment, SweepResult } from './faults.ts';
 import { listScenarioNames, scenariosFolder } from '../golden/golden-log.ts';
 import { runProxrollAgent } from '../sim/scenario-agent.ts';
+import { runUpgradedAgent } from './upgraded-agent.ts';
 
 export interface SweepScenario {
   readonly name: string;
@@ -31,7 +32,13 @@ expect: { run: finished, nodes: { each: { packages-pending: 0, maintenance: fals
   'settled-lone-node': `intent: A lone node must be patched\nworld: lone-node\nconfig: { guests: { policy: { all: shutdown } } }
 expect: { run: finished, nodes: { each: { packages-pending: 0, reboots: 1, up: true, whole: true } }, guests: { each: { running: true, interruptions: 1, at-home: true } } }`,
   'settled-two-nodes': `intent: Two nodes that need no majority must be patched\nworld: two-nodes\nquorum: { two-node: true }\nexpect: { run: finished, nodes: { each: { ${patched} } }, ${untouched} }`,
+  'settled-after-an-upgrade': `intent: The state of the previous release must be converted, and a node patched
+world: three-nodes\ndue: [pve2]\nexpect: { run: finished, nodes: { pve2: { ${patched} } }, ${untouched} }`,
 };
+
+function chooseAgent(name: string): AgentMain {
+  return name === 'settled-after-an-upgrade' ? runUpgradedAgent : runProxrollAgent;
+}
 
 /** The fault-free scenarios come first. */
 export function listSweepScenarioNames(): readonly string[] {
@@ -63,7 +70,7 @@ export async function listFaultInjectionPoints(
   { name, scenario }: SweepScenario,
   known?: Set<string>,
 ): Promise<readonly FaultInjectionPoint[]> {
-  return (await listSweepCases(scenario, runProxrollAgent, known)).map((place) => ({ name, scenario, ...place }));
+  return (await listSweepCases(scenario, chooseAgent(name), known)).map((place) => ({ name, scenario, ...place }));
 }
 
 /** The built-in fault-free scenarios have no golden log. */
@@ -83,7 +90,7 @@ export async function sampleFaultTimesFromLog(
 ): Promise<readonly (SweepMoment & NamedScenario)[]> {
   const { intent: _intent, file: _file, do: _actions, expect: _expect, ...beginning } = scenario;
   let prefixHash = hashText(JSON.stringify(beginning));
-  const times = (await runScenario(scenario, runProxrollAgent)).log.flatMap((line) => {
+  const times = (await runScenario(scenario, chooseAgent(name))).log.flatMap((line) => {
     prefixHash = hashText(`${prefixHash}${line}`);
     if (known.has(prefixHash)) return [];
     known.add(prefixHash);
@@ -98,7 +105,7 @@ export async function sampleFaultTimesFromLog(
 }
 
 export function runWithFaultAt(place: FaultInjectionTarget): Promise<SweepResult> {
-  return runScenarioWithFault(place.scenario, runProxrollAgent, place);
+  return runScenarioWithFault(place.scenario, chooseAgent(place.name), place);
 }
 
 /** Picks `size` items that are spread evenly over the list. The seed determines which ones. */
