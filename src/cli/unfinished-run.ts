@@ -182,9 +182,8 @@ export function assertNoOtherNodeIsDrained(state: RunState | undefined, undrain:
   throw new CommandRefusedError(`${headline}, so the run was not resumed`, evidence, advice, Exit.paused);
 }
 
-/** Earlier releases called the command `abandon`. */
 function mentionsCancelCommand(storedAdvice: RichText): boolean {
-  return listCommands(storedAdvice).some((command) => /^proxroll (cancel|abandon)/.test(command));
+  return listCommands(storedAdvice).some((command) => command.startsWith('proxroll cancel'));
 }
 
 const lockFindingFields = { check: 'lock', subject: 'cluster' } as const;

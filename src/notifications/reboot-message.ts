@@ -41,7 +41,7 @@ export function buildRebootNotification(state: RunState, step: RebootStep, atMs:
   };
 }
 
-/** Returns the node's health as it was recorded when the reboot step started. Older releases of proxroll did not record it. */
+/** Returns the node's health as it was recorded when the reboot step started, if the node answered then. */
 function getRecordedCondition(state: RunState, { id }: RebootStep): Partial<PreRebootSummary> {
   const recorded = getStepRecoveryData(state, id) ?? {};
   const text = (key: string) => (typeof recorded[key] === 'string' ? { [key]: recorded[key] } : {});

@@ -14,6 +14,7 @@ import { addCommandRanges } from '../model/text/command-ranges.ts';
 import type { StateStore } from '../ports/store.ts';
 import { fromStored, lastStartLayout, savedPlanLayout } from './field-names.ts';
 import { convertChangelogCache, convertExposureAlerts, convertInventory } from './inventory.ts';
+import { markRestartedGuests } from './journals/guest-restarts.ts';
 import { maskOldDocument } from './journals/old-documents.ts';
 import { restoreSkipCauses } from './journals/turn-notes.ts';
 import { markUpToDateSkips } from './journals/up-to-date.ts';
@@ -52,13 +53,15 @@ async function convertDocument(path: string, text: string | undefined, store: St
   return path.endsWith('last-start.json') ? convertLastStart(text) : undefined;
 }
 
-const planSchema = z.looseObject({ tracks: z.array(z.unknown()), left: z.array(z.looseObject({ why: z.string() })) });
+const planSchema = z.looseObject({
+  tracks: z.array(z.looseObject({ guests: z.array(z.looseObject({ way: z.string() })) })),
+  left: z.array(z.looseObject({ why: z.string() })),
+});
 
 function convertSavedPlan(text: string): object | undefined {
   const stored = text.includes('"tracks":') ? parseJsonText(text, planSchema) : undefined;
-  return (
-    stored && restoreSkipCauses(markUpToDateSkips(maskOldDocument(identifyMachines(fromStored(stored, savedPlanLayout) as Plan), text)))
-  );
+  const plan = stored && maskOldDocument(identifyMachines(fromStored(stored, savedPlanLayout) as Plan), text);
+  return plan && restoreSkipCauses(markUpToDateSkips(markRestartedGuests(plan)));
 }
 
 function convertLastStart(text: string): object | undefined {

@@ -39,6 +39,15 @@ test('reads which guests the HA manager has placed from a journal of 0.3.0', () 
   });
 });
 
+test('reads which guests a migration restarts from a plan of 0.1.0', () => {
+  const guests = [{ way: 'restart-migration' }, { way: 'live-migration' }];
+  const { plan } = convert({ type: 'plan.made', plan: { tracks: [{ guests }], left: [] } });
+  assert.deepEqual(plan, {
+    nodePlans: [{ guests: [{ method: 'restart-migration', restarts: true }, { method: 'live-migration' }] }],
+    skippedMachines: [],
+  });
+});
+
 test('only a run from before 0.10.0 cannot be resumed', () => {
   assert.deepEqual(
     [4, 5].map((version) => convert({ type: 'run.began' }, version)['isCancelOnly']),

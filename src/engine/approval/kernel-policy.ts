@@ -7,15 +7,9 @@ import {
   type UnfinishedRun,
 } from '../../gates/admission/admission.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import {
-  addSeriesDecisions,
-  getKernelSeries,
-  listPendingKernels,
-  type KernelDecisions,
-  type KernelWaitPolicy,
-} from '../../model/kernels/kernel-waits.ts';
+import type { KernelWaitPolicy } from '../../model/kernels/kernel-waits.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { type Plan, listPlannedTurns } from '../../model/plan/plan.ts';
+import type { Plan } from '../../model/plan/plan.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { readApprovedPlan } from './approval.ts';
 import { findPlanByDigest } from './saved-plans.ts';
@@ -36,7 +30,7 @@ export async function withKernelPolicy(runtime: Runtime, trigger: RunTrigger, ru
   const kernelPolicy: KernelWaitPolicy = {
     ...(origin.kind === 'timer' ? { waitsForSeries: true } : {}),
     ...(skipsLeadNode ? { skipsLeadNode } : {}),
-    ...omitUndefined({ aheadMs, decided: plan && readKernelDecisions(plan) }),
+    ...omitUndefined({ aheadMs, decided: plan?.kernelDecisions }),
   };
   return { ...runtime, config: { ...runtime.config, kernelPolicy } };
 }
@@ -44,19 +38,6 @@ export async function withKernelPolicy(runtime: Runtime, trigger: RunTrigger, ru
 async function findRequiredPlan({ config, ports: { store } }: Runtime, origin: RunTrigger): Promise<Plan | undefined> {
   if (origin.kind === 'operator') return origin.plan === undefined ? undefined : findPlanByDigest(store, origin.plan);
   return triggerRequiresPlanApproval(origin, config) ? (await readApprovedPlan(store, getAppliedScheduleName(config)))?.plan : undefined;
-}
-
-/** If a plan records no decisions, its packages show whether it changes the series. */
-function readKernelDecisions(plan: Plan): KernelDecisions | undefined {
-  const { kernelDecisions } = plan;
-  if (kernelDecisions !== undefined) return kernelDecisions;
-  const kernels = listPlannedTurns(plan).flatMap(({ set: { changes = [] } = {} }) =>
-    changes.some(({ name }) => name === 'proxmox-default-kernel') ? listPendingKernels(changes) : [],
-  );
-  return addSeriesDecisions(
-    undefined,
-    kernels.map((kernel) => ({ to: getKernelSeries(kernel), decision: 'take' })),
-  );
 }
 
 /** Returns the policy for another look within one run, which must not change what an earlier look at the cluster has decided. */

@@ -97,10 +97,7 @@ export interface RunAdmissionRequest {
   readonly findings?: readonly Finding[] | undefined;
   readonly plan?: Plan | undefined;
   readonly approval?: StoredPlanApproval | undefined;
-  /**
-   * The saved plan whose digest the operator passed. Earlier releases computed digests differently, so their plans can only be matched
-   * by content.
-   */
+  /** The saved plan whose digest the operator passed. It says which possible restarts were shown. */
   readonly requestedPlan?: Plan | undefined;
   /**
    * How long the caller has already waited for blocking problems to clear. If this is omitted, a blocked run is refused instead of told to

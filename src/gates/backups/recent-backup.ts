@@ -144,8 +144,8 @@ function findUnreadableLog({ nodes }: BackupState): string | undefined {
   })[0];
 }
 
-function groupByVmid<T extends { readonly vmid?: number }>(entries: readonly T[]): ReadonlyMap<number | undefined, readonly T[]> {
-  const groups = new Map<number | undefined, T[]>();
+function groupByVmid<T extends { readonly vmid: number }>(entries: readonly T[]): ReadonlyMap<number, readonly T[]> {
+  const groups = new Map<number, T[]>();
   for (const entry of entries) groups.set(entry.vmid, [...(groups.get(entry.vmid) ?? []), entry]);
   return groups;
 }

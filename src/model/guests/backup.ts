@@ -4,8 +4,7 @@ import type { QueryResult } from '../query-result.ts';
 
 /** The outcome of a guest's backup, from the logs of the node that ran it. It does not prove that the backup still exists. */
 export interface BackupAttempt {
-  /** The VMID of the guest. */
-  readonly vmid?: number;
+  readonly vmid: number;
   /** Says whether the guest is a VM or a container. It is undefined for a failed backup, because the task list gives only the VMID. */
   readonly kind?: GuestKind;
   /** The time at which the backup ended. */

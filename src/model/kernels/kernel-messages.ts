@@ -1,8 +1,8 @@
 /** Makes kernel messages comparable between boots, and finds the new ones. */
 
 /**
- * Matches PCI and MAC addresses such as `0000:af:00.0`. A `#` is accepted in place of a number, because older proxroll releases stored
- * messages in which some numbers had already been replaced by `#`.
+ * Matches PCI and MAC addresses such as `0000:af:00.0`. A `#` is accepted in place of a number, because a stored message may
+ * be partly masked already.
  */
 const hardwareAddress = /(?<![\w#])(?:[0-9a-f]{1,4}|#)(?:[:.](?:[0-9a-f]{1,4}|#))+(?![\w#])/gi;
 

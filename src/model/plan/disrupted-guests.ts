@@ -17,7 +17,7 @@ export function listDisruptedGuests(turn: NodePlan | MachinePlan): readonly Disr
 function toDisruptedGuests({ vmid, title, method, restarts }: GuestEvacuation): readonly DisruptedGuest[] {
   if (method === 'block') return [];
   if (!evacuationNeedsTargetNode(method)) return [{ vmid, title, effect: 'stop' }];
-  return restarts === true || method.startsWith('restart-') ? [{ vmid, title, effect: 'restart' }] : [];
+  return restarts === true ? [{ vmid, title, effect: 'restart' }] : [];
 }
 
 /** Lists the disrupted guests that are not among the node's evacuated guests, such as those on other nodes that lose their storage. */

@@ -57,7 +57,7 @@ export interface RunReport extends RunAudit {
   readonly only: readonly string[];
   readonly targets?: RunTargets;
   readonly scheduleName?: string;
-  /** The settings that differed from their defaults. Early releases did not record them. */
+  /** The settings that differed from their defaults. It is missing if the journal does not have them. */
   readonly settings?: readonly string[];
   readonly beganAtMs: number;
   /** The time of the last journal entry. */

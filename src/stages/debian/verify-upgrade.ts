@@ -33,9 +33,7 @@ import { getRejectionScope } from '../../model/rejected-versions/rejection.ts';
 import { updateWithheldVersions } from '../../model/packages/withheld.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
-/**
- * The machine's state before the upgrade, which is stored in the journal. Without it, dpkg is never repaired automatically.
- */
+/** The machine's state before the upgrade, which is stored in the journal. */
 export interface BeforeUpgrade extends RejectionBaseline {
   readonly [key: string]: string | boolean | readonly string[];
   /**

@@ -5,6 +5,7 @@ import { markOldAdviceFields } from '../advice/old-advice.ts';
 import { OldDocumentMask } from './old-documents.ts';
 import type { RunEvent, RunEventPayload } from '../../model/run/event.ts';
 import { restoreCauses, restoreSkipCauses, restoreWaveCauses } from './turn-notes.ts';
+import { markRestartedGuests } from './guest-restarts.ts';
 import { restoreNextWindow } from './window-pauses.ts';
 import { markUpToDateSkips, isOldUpToDateReason } from './up-to-date.ts';
 import { identifyMachines } from '../machine-identities.ts';
@@ -53,7 +54,7 @@ function restoreResults(event: RunEvent): RunEvent {
 
 /** Releases up to 0.8.0 stored causes and advice as one text. */
 function restoreNotes(event: RunEvent, warnings: Warnings): RunEvent {
-  if (event.type === 'plan.made') return { ...event, plan: restoreSkipCauses(markUpToDateSkips(event.plan)) };
+  if (event.type === 'plan.made') return { ...event, plan: restoreSkipCauses(markUpToDateSkips(markRestartedGuests(event.plan))) };
   if (event.type === 'node.done')
     return restoreCauses(event.left.map(String).some(isOldUpToDateReason) ? { ...event, upToDate: true } : event, warnings);
   if (event.type === 'steps.planned') return { ...event, ...restoreWaveCauses(event) };

@@ -4,7 +4,7 @@
  */
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { formatDoubtAdvice } from '../../model/records/open-problems.ts';
-import type { Fault, UnfinishedWork, UnverifiedTurn } from '../../model/records/turn-facts.ts';
+import type { Fault, UnverifiedTurn } from '../../model/records/turn-facts.ts';
 import { formatAdviceLine, toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
@@ -31,22 +31,25 @@ export function distrustOldAdvice(record: MachineRecord): MachineRecord {
       ? fault
       : { ...fault, code: 'remark', cause: `${cause}; ${old}`, advice: toAdviceSteps(generic) };
   };
-  const unverified = record.unverified?.map(distrust);
+  const [turns, unfinished] = [record.unverified?.map(distrust), record.unfinished?.map(distrust)];
+  const oldTurns = turns?.filter(({ brief }) => brief === undefined);
+  const failures = unfinished?.filter(({ result }) => result === 'failed');
   return {
     ...removeSaveDates(record),
     ...omitUndefined({
-      unverified,
-      unfinished: record.unfinished?.map((work) => markRecurrence(distrust(work), unverified)),
+      unverified: turns?.map((turn) => (turn.brief === undefined ? alignRecurrence(turn, failures) : turn)),
+      unfinished: unfinished?.map((work) => (work.result === 'failed' ? alignRecurrence(work, oldTurns) : work)),
       repositoryFault: record.repositoryFault && distrustRepositoryName(record.repositoryFault),
     }),
   };
 }
 
-/** Those releases stored the causes of a turn as one text. If its failure recurs, one of the two texts may end with further notes. */
-function markRecurrence({ repeatsOldDamage: _earlier, ...work }: UnfinishedWork, turns: readonly UnverifiedTurn[] = []): UnfinishedWork {
-  const isRepeated = ({ brief, cause }: UnverifiedTurn): boolean =>
-    brief === undefined && (cause.startsWith(`${work.cause}; `) || work.cause.startsWith(`${cause}; `));
-  return turns.some(isRepeated) ? { ...work, repeatsOldDamage: true } : work;
+/**
+ * Those releases stored the causes of a turn as one text. If its failure recurs, one of the two texts may end with further notes. Both get
+ * the longer one, so that they are shown as one problem.
+ */
+function alignRecurrence<T extends Fault>(fault: T, others: readonly Fault[] = []): T {
+  return { ...fault, cause: others.find(({ cause }) => cause.startsWith(`${fault.cause}; `))?.cause ?? fault.cause };
 }
 
 function hasHarmlessAdvice({ cause, advice }: Fault, target: string): boolean {

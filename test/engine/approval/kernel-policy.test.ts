@@ -6,8 +6,8 @@ import { savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
 import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission/admission.ts';
 import type { KernelDecisions, KernelWaitPolicy } from '../../../src/model/kernels/kernel-waits.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
-import { clusterState, packageSet } from '../../builders/cluster.ts';
-import { buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
+import { clusterState } from '../../builders/cluster.ts';
+import { buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
 
 const timer: RunTrigger = { kind: 'timer' };
@@ -81,22 +81,6 @@ test('a damaged saved plan does not hinder an operator who names no plan', async
   harness.disk.files.set('plans/01-aaaaaaaaaaaa.json', '{');
   assert.deepEqual(await getPolicy(harness, operator), {});
 });
-
-const newSeries = packageSet('proxmox-default-kernel', 'proxmox-kernel-7.0.2-1-pve-signed');
-const sameSeries = packageSet('nano', 'proxmox-kernel-6.14.11-4-pve-signed');
-const takesSeries: KernelWaitPolicy = { decided: { series: { '7.0': 'take' } } };
-const oldPlans: readonly [what: string, plan: Partial<Plan>, policy: KernelWaitPolicy][] = [
-  ['takes the series to which it moves a node', { nodePlans: [buildTestNodePlan({ set: newSeries })] }, takesSeries],
-  [
-    'takes the series to which it moves another machine',
-    { machines: [buildTestMachinePlan(), buildTestMachinePlan({ set: newSeries })] },
-    takesSeries,
-  ],
-  ['decides nothing if it keeps the default kernel', { nodePlans: [buildTestNodePlan({ set: sameSeries })] }, {}],
-];
-for (const [what, plan, policy] of oldPlans)
-  test(`a plan of 0.4.0 ${what}`, async () =>
-    assert.deepEqual(await getPolicy(await createHarness(), operator, { phase: 'paused', plan: buildTestPlan(plan) }), policy));
 
 test('another look at the cluster keeps what the earlier look has decided', () => {
   const kernelPolicy: KernelWaitPolicy = { waitsForSeries: true, decided: { series: { '7.0': 'take' } } };

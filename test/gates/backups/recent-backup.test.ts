@@ -68,7 +68,6 @@ testVerdicts('2d', [
   ],
   ['ignores a failure that is not later', { listings: [holds(backup(3))], facts: logs(log(3, false)) }, 'ok'],
   ['ignores a failure of another kind', { listings: [holds(backup(3))], facts: logs(log(2, false, 'lxc')) }, 'ok'],
-  ['ignores a failed job that names no guest', { listings: [holds(backup(30))], facts: logs({ atMs: ago(2), made: false }) }, 'ok'],
   ['does not take the end of a backup for a failure', { listings: [holds(backup(3))], facts: logs(log(2, true)) }, 'ok'],
   ['is unknown when a storage is unreadable', { listings: [holds(backup(90)), offline] }, 'unknown: usb is off'],
   ['ignores an unreadable storage when another has the backup', { listings: [offline, holds(backup(3))] }, 'ok'],

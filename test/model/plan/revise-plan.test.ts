@@ -6,11 +6,16 @@ import type { DisruptedGuest, GuestEvacuation, NodePlan } from '../../../src/mod
 import { addDisruptedGuests, addHooks, replaceMachinePlans, replaceNodePlan } from '../../../src/model/plan/revise-plan.ts';
 import { buildMachineStep, buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 
-const evacuated = (vmid: number, method: GuestEvacuation['method']): GuestEvacuation => ({ vmid, title: `ct ${vmid}`, method });
+const evacuated = (vmid: number, method: GuestEvacuation['method']): GuestEvacuation => ({
+  vmid,
+  title: `ct ${vmid}`,
+  method,
+  ...(method === 'restart-migration' ? { restarts: true } : {}),
+});
 const disrupted = (vmid: number, effect: DisruptedGuest['effect']): DisruptedGuest => ({ vmid, title: `ct ${vmid}`, effect });
 const node = (changes: Partial<NodePlan>) => buildTestPlan({ nodePlans: [buildTestNodePlan(changes)] });
 
-test('a plan of an earlier release covers only the guests that it names as interrupted', () => {
+test('a plan without a list of disruptions covers only the guests that it names as interrupted', () => {
   const guests = [
     evacuated(101, 'live-migration'),
     evacuated(102, 'block'),

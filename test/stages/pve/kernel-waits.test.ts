@@ -77,12 +77,6 @@ for (const [title, approver, laterDays, expected] of [
       assert.equal(computePlanDigest((await planAs(cluster, resumer, { phase: 'paused', plan })).plan), digest);
   });
 
-test('a timer run that an earlier release planned with the new series goes on with it', async () => {
-  const cluster = new KernelCluster({ pve2: newSeries });
-  const { kernelDecisions: _, ...plan } = (await cluster.plan()).plan;
-  assert.deepEqual(listKernels((await planAs(cluster, timer, { phase: 'paused', trigger: 'timer', plan })).plan), taking);
-});
-
 test('an approval does not cover a series that appears later, even with on_repository_change: continue', async () => {
   const { plan } = await new KernelCluster({ pve2: { newKernel: '6.14.11-5-pve' } }).plan();
   const cluster = new KernelCluster({ pve2: newSeries }, { timer: 'approved-plans', on_repository_change: 'continue' });

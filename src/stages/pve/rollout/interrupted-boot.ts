@@ -6,7 +6,6 @@ import type { Step } from '../../../model/plan/step.ts';
 /** Returns `undefined` if the node's boot ID could not be read, which is no sign of a reboot. */
 export function hasBootedSinceStepStart(step: Step, cluster: ClusterState, context: RunContext): boolean | undefined {
   const state = context.state().steps.get(step.id);
-  // Old journals have no boot ID for an upgrade step.
   const before = state?.status === 'in-flight' ? state.remembered['bootId'] : undefined;
   if (before === undefined) return false;
   const { host } = getNodeOrThrow(cluster, step.machine);

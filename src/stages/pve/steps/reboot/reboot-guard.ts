@@ -96,8 +96,7 @@ async function removeGuard(change: GuardChange, context: RunContext): Promise<vo
   const shell = getHostShell(context, change.node);
   const wasWaiting = await stopTimer(shell, change.unit);
   // The notification file is removed if the journal says that it was written, even if notifications are no longer configured.
-  // It is also removed whenever notifications are configured.
-  if (change.hasMessages === true || context.runtime.buildRebootAlert !== undefined)
+  if (change.hasMessages === true)
     await removeRebootAlertNotifications(shell, context.state().run, context.runtime.receiverCertificates !== undefined);
   await context.record({ type: 'change.reverted', change, ...(wasWaiting ? {} : { mayHaveAlerted: true }) });
 }

@@ -407,8 +407,7 @@ async function readCephAfterTurn(
   const { machine: node, before } = step;
   const { ceph } = context.getClusterState();
   let daemons = before.cephDaemons;
-  // Journals written by older proxroll releases do not list the node's daemons. In that case, the daemons that Ceph lists for the node are
-  // expected.
+  // A baseline that was taken without Ceph's facts lists no daemons, so those that Ceph lists for the node are expected.
   if (daemons === undefined) {
     const facts = ceph.known ? ceph : await readCephFacts(getLocalShell(context));
     if (!facts.known) return { daemons: [], problems: [facts.why], isRecovering: false };

@@ -9,8 +9,8 @@ import { kernelPending, runCheck, testCheck, beforeNodeScope, type CheckInput } 
 const hourMs = 3_600_000;
 const { takenAtMs } = clusterState();
 const made = (vmid: number, hours: number): BackupAttempt => ({ vmid, atMs: takenAtMs - hours * hourMs, made: true });
-const failed = (hours: number, vmid?: number): BackupAttempt => ({
-  ...(vmid === undefined ? {} : { vmid }),
+const failed = (hours: number, vmid: number): BackupAttempt => ({
+  vmid,
   atMs: takenAtMs - hours * hourMs,
   made: false,
 });
@@ -39,8 +39,6 @@ testCheck('backups', [
     ['warning', /^ct 102 \(dns\) has no backup/, /the last one failed/],
   ],
   ['a later one that was made counts', buildCluster({ pve1: [failed(20, 102)], pve2: [made(101, 20), made(102, 3)] }), 'nothing'],
-  ['a failed job that names no guest counts for none', buildCluster({ pve2: [made(101, 30), made(102, 3), failed(4)] }), 'nothing'],
-  ['a job of another node says nothing', buildCluster({ pve2: [made(101, 30), made(102, 3)], pve1: [failed(4)] }), 'nothing'],
 ]);
 
 const [first, ...others] = buildCluster({ pve2: [made(101, 20), made(102, 20)] }).cluster.nodes;

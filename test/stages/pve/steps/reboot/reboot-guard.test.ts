@@ -79,13 +79,12 @@ test("stores the receivers' CA certificates where curl can read them without roo
   assert.equal(harness.world.node('pve3').files.has(`/run/${unit}-ca`), false);
 });
 
-for (const [when, options, flag, removals] of [
-  ['the journal says that it was written', {}, { hasMessages: true }, 1],
-  ['notifications are configured', withMessages, {}, 1],
-  ['there never was one', {}, {}, 0],
+for (const [when, flag, removals] of [
+  ['the journal says that it was written', { hasMessages: true }, 1],
+  ['there never was one', {}, 0],
 ] as const)
   test(`${removals > 0 ? 'removes' : 'does not remove'} the file with the notifications if ${when}`, async () => {
-    const harness = await EngineHarness.create(options);
+    const harness = await EngineHarness.create();
     await harness.recordChanges({ kind: 'guard', node: 'pve2', awaited: 'pve1', unit, ...flag });
     await disarm(harness);
     assert.equal(harness.countCommands(/^pve2: rm -f \/run\/proxroll-guard/), removals);
