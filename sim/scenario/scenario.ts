@@ -118,7 +118,10 @@ const skippedMachineSchema = z.strictObject({
   followsOfflineNode: z.literal(true).exactOptional(),
   hasApprovedWork: z.literal(true).exactOptional(),
   isReserved: z.literal(true).exactOptional(),
-} satisfies Record<Exclude<keyof SkippedMachine, 'causes' | 'leftByApproval' | 'failedElsewhere' | 'withheldCommand'>, z.ZodType>);
+} satisfies Record<
+  Exclude<keyof SkippedMachine, 'blocker' | 'causes' | 'leftByApproval' | 'failedElsewhere' | 'withheldCommand'>,
+  z.ZodType
+>);
 
 export const scenarioSchema = z.strictObject({
   ...worldSchemaShape,

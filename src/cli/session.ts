@@ -14,11 +14,13 @@ import { applyRunSchedule } from '../config/schedules.ts';
 import { assertScheduleDecidesScope, getScheduleSettingsOrThrow } from './options/schedule-option.ts';
 import { ProgressReporter } from './output/progress.ts';
 import { withProgress } from './output/slow-actions.ts';
+import type { GuestIdentities } from '../model/guests/guest-identities.ts';
 
 /** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
 const maxLineWidth = 110;
 
 export class CliSession {
+  readonly #guestIdentities: (GuestIdentities | undefined)[] = [];
   globals: GlobalCliOptions = { debug: false };
   exit: ExitCode = Exit.ok;
   /** True if this process is the systemd service, in which case error lines are prefixed with a journald priority. */
@@ -125,9 +127,14 @@ export class CliSession {
     return /^y(es)?$/i.test((answer ?? '').trim());
   }
 
+  /** Lets the JSON output give the identity of these guests beside their titles. */
+  addGuestIdentities(...sources: readonly (GuestIdentities | undefined)[]): void {
+    this.#guestIdentities.push(...sources);
+  }
+
   /** The result is printed when the command ends, together with the error if one follows. */
-  printJson<T>(type: JsonType<T>, value: NoInfer<T>): void {
-    this.jsonResult = renderJson(type, value);
+  printJson<T>(type: JsonType<T>, value: NoInfer<T>, ...sources: readonly (GuestIdentities | undefined)[]): void {
+    this.jsonResult = renderJson(type, value, ...this.#guestIdentities, ...sources);
   }
 
   print(text: string): void {

@@ -34,6 +34,7 @@ export function explainForbiddenGuest(config: SelectionConfig, guest: PatchCandi
 /** The advice changes only the name, so that the entry keeps its snapshot and backup. */
 export function explainRenamedGuest(configKey: string, expectedName: string, { name }: Pick<PatchCandidate, 'name'>): Explanation {
   return {
+    blocker: 'settings',
     why: `${configKey} expects the name ${expectedName}, so the VMID may now belong to a different guest`,
     remedy: `if this is the right guest, change the name in that entry to ${name}`,
   };
@@ -48,15 +49,17 @@ export function explainUnselectedGuest(config: SelectionConfig, guest: PatchCand
   const never = resolveGuestSetting(patch, guest, (entry) => parseExclusion(entry) === 'never' || undefined);
   if (never.kind === 'set') {
     const { why, remedy } = explainForbiddenGuest(config, guest, never.selector);
-    return { why, remedy };
+    return { blocker: 'settings', why, remedy };
   }
   const entry = resolveGuestSetting(patch, guest, (one) => parseExclusion(one) === false || undefined);
   if (entry.kind !== 'set')
     return {
+      blocker: 'settings',
       why: 'no entry in guests.patch selects it',
       remedy: rich`to enrol new guests: ${cmd`proxroll setup`}; ${formatEnrolmentAdvice(guest.vmid)}`,
     };
   return {
+    blocker: 'settings',
     why: `guests.patch.${entry.selector} is set to false`,
     remedy: entry.selector === `${guest.vmid}` ? 'remove that entry' : formatEnrolmentAdvice(guest.vmid),
   };

@@ -12,7 +12,7 @@ import { listExposures } from '../model/inventory/exposure.ts';
 import { explainExposure, explainMissingRefresh } from '../model/inventory/exposure-advice.ts';
 import { graceWithoutRunMs, judgeExposures, type MachineSchedule } from '../model/inventory/exposure-rule.ts';
 import { exposureCauses, exposureLevels, findExposureVerdict, type ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
-import type { InventoryRow } from '../model/inventory/inventory.ts';
+import { type InventoryRow, getRowMachine } from '../model/inventory/inventory.ts';
 import type { HoldingRun, ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { findNextStartMs } from '../model/schedules/schedule-times.ts';
 import { toAdviceSteps } from '../model/text/advice-steps.ts';
@@ -129,8 +129,7 @@ async function judgeRows(
     });
     const text = { summary: toSingleLine(summary, maxSummaryLength), steps: toAdviceSteps(advice) };
     return {
-      machine: row.title,
-      vmid: row.vmid,
+      ...getRowMachine(row),
       level,
       cause,
       causeDetails: listCauseDetails(judgement),

@@ -46,7 +46,9 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
   const advice = rich`refresh the lists: ${cmd`proxroll updates --refresh`}`;
   const skippedMachines = plan.skippedMachines.map((skipped) => {
     const why = isSkippedAsUpToDate(skipped) ? stale.get(skipped.subject) : undefined;
-    return why === undefined ? skipped : { subject: skipped.subject, why: `its updates are unknown, because ${why}`, remedy: advice };
+    return why === undefined
+      ? skipped
+      : { subject: skipped.subject, blocker: 'unreadable' as const, why: `its updates are unknown, because ${why}`, remedy: advice };
   });
   const warnings = [...stale].map(([subject, evidence]): Finding => ({
     check: 'packages',

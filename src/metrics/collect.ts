@@ -40,10 +40,11 @@ import { listMachineOutcomes } from '../report/status/machine-rows.ts';
 import { isChangeInPlace } from '../model/run/temporary-change.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import { listOpenProblems, type MachineProblem } from '../model/records/open-problems.ts';
-import { parseGuestTitle } from '../model/guests/guest-title.ts';
 import { applyDismissals, listShownProblems } from '../model/inventory/dismissals.ts';
 import type { ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
 import type { Dismissal } from '../model/records/dismissal.ts';
+import { findGuestIdentity } from '../model/guests/guest-identities.ts';
+import type { GuestIdentity } from '../model/guests/guest.ts';
 
 /** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
 export function addClusterStateToMetricsHistory(
@@ -167,7 +168,10 @@ export function buildMetrics(
       lostDrain: cluster && findOrphanedDrain(cluster, lastRun),
     }),
     ...(run && {
-      lastRun: { ...run, machines: run.machines.filter(({ name }) => !removed.includes(name) && !isDestroyed(name, cluster)) },
+      lastRun: {
+        ...run,
+        machines: run.machines.filter(({ name }) => !removed.includes(name) && !isDestroyed(findGuestIdentity(name, lastRun), cluster)),
+      },
     }),
     machines: [
       ...dated.map((item) => ({ ...item, ...conditions.find(({ machine }) => machine === item.machine) })),
@@ -184,8 +188,7 @@ export function buildMetrics(
   };
 }
 
-function isDestroyed(title: string, cluster: ClusterState | undefined): boolean {
-  const guest = parseGuestTitle(title);
+function isDestroyed(guest: GuestIdentity | undefined, cluster: ClusterState | undefined): boolean {
   return guest !== undefined && cluster?.guests.known === true && cluster.guests.value.every(({ vmid }) => vmid !== guest.vmid);
 }
 

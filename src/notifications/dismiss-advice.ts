@@ -4,17 +4,17 @@ import { formatDismissCommand } from '../model/records/dismissal.ts';
 import { formatAdviceLine } from '../model/text/advice-steps.ts';
 import { formatShortList } from '../model/text/format.ts';
 import { joinText } from '../model/text/rich-text.ts';
-import { getShortName } from '../report/status/problem-text.ts';
+import { type MachineRef, getShortName } from '../model/guests/guest-identities.ts';
 
 /** @param stops - With `machines`, the message also has a part that the command does not stop. */
 export function addDismissAdvice(
   message: NotificationMessage,
-  titles: readonly string[],
+  machines: readonly MachineRef[],
   stops: 'all' | 'machines' = 'all',
 ): NotificationMessage {
-  if (titles.length === 0) return message;
-  const scope = stops === 'all' ? '' : ` about ${formatShortList([...new Set(titles.map(getShortName))])} only`;
-  const advice = [{ text: `To stop reminders${scope}`, command: formatDismissCommand(titles) }];
+  if (machines.length === 0) return message;
+  const scope = stops === 'all' ? '' : ` about ${formatShortList([...new Set(machines.map(getShortName))])} only`;
+  const advice = [{ text: `To stop reminders${scope}`, command: formatDismissCommand(machines) }];
   return {
     ...message,
     text: joinText([message.text, formatAdviceLine(advice)], '\n'),

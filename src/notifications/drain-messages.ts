@@ -14,6 +14,7 @@ import { describeLostJournal, formatOrphanedDrainAdvice, type OrphanedDrain } fr
 import { type RichText, cmd, rich } from '../model/text/rich-text.ts';
 import { buildParagraph, describeMachines } from './plain/sentences.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
+import { toMachineRef } from '../model/guests/guest-identities.ts';
 
 /** Builds the notification that the node is empty and safe to work on. */
 export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus, atMs: number): NotificationMessage {
@@ -32,7 +33,7 @@ export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus
 export function describeDrainedNode(state: RunState, drain: DrainStatus): readonly Paragraph[] {
   const details = [formatSuspendedRunsNotice(drain.node), state.paused?.evidence ?? ''];
   const lead = buildParagraph('important', formatRunOutcome(state), details, getNextStep(state, drain));
-  return [{ ...lead, code: 'node.drained' }, ...describeGuests(drain)];
+  return [{ ...lead, code: 'node.drained' }, ...describeGuests(drain, state)];
 }
 
 /** Builds the reminder that a node is still drained. If the timer has just tried to start a run, the reminder says why none started. */
@@ -59,7 +60,7 @@ export function buildDrainReminderNotification(
         [formatReminderText(node, sinceMs, atMs), problem?.headline ?? '', problem?.evidence ?? ''],
         getNextStep(state, drain),
       ),
-      ...describeGuests(drain),
+      ...describeGuests(drain, state),
     ],
     facts: toNotificationFacts(
       ...(problem === undefined ? [] : [['problem', `${problem.headline}; ${problem.evidence}`] as const]),
@@ -125,17 +126,17 @@ function listMovedGuestFacts(drain: DrainStatus): readonly NameValuePair[] {
   return drain.movedGuests.length === 0 ? [] : [['moved', formatMovedGuests(drain)]];
 }
 
-function describeGuests({ shutDownGuests, movedGuests }: DrainStatus): readonly Paragraph[] {
+function describeGuests({ shutDownGuests, movedGuests }: DrainStatus, state: RunState): readonly Paragraph[] {
   return [
     ...describeMachines(
       'important',
-      shutDownGuests.map(({ title }) => title),
+      shutDownGuests.map(({ title }) => toMachineRef(title, state)),
       'was shut down',
       'were shut down',
     ),
     ...describeMachines(
       'minor',
-      movedGuests.map(({ title }) => title),
+      movedGuests.map(({ title }) => toMachineRef(title, state)),
       'was moved to another node',
       'were moved to other nodes',
     ),

@@ -1,17 +1,17 @@
 /** Builds the notifications about missing security fixes, and about guests that nothing patches. */
 import type { ExposureCause, ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
-import type { InventoryRow } from '../model/inventory/inventory.ts';
+import { type InventoryRow, getRowMachine } from '../model/inventory/inventory.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
 import { formatAdviceLine, type AdviceStep } from '../model/text/advice-steps.ts';
 import { formatDays, formatList } from '../model/text/format.ts';
 import { joinText } from '../model/text/rich-text.ts';
-import { getShortName } from '../report/status/problem-text.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import { addDismissAdvice } from './dismiss-advice.ts';
 import type { ExposureGroup, ExposureNews } from './exposure-news.ts';
 import { addNotificationFact } from './message-facts.ts';
 import { groupBy } from './plain/sentences.ts';
+import { type MachineRef, getShortName } from '../model/guests/guest-identities.ts';
 
 type Origin = Pick<NotificationMessage, 'cluster' | 'host' | 'atMs'>;
 
@@ -25,14 +25,7 @@ const maxNamesInHeadline = 3;
 export function buildExposureNotifications(origin: Origin, report: ExposureReport): readonly NotificationMessage[] {
   const { groups, ended, newGuests, droppedGuests = [] } = report;
   return [
-    ...(ended.length === 0
-      ? []
-      : [
-          describeEnd(
-            origin,
-            ended.map(({ machine }) => machine),
-          ),
-        ]),
+    ...(ended.length === 0 ? [] : [describeEnd(origin, ended)]),
     ...groups.map((group) => describeGroup(origin, group)),
     ...describeUnpatchedGuests(origin, newGuests, 'is new, and is not patched', 'are new, and are not patched'),
     ...describeUnpatchedGuests(origin, droppedGuests, 'is no longer patched', 'are no longer patched'),
@@ -40,18 +33,19 @@ export function buildExposureNotifications(origin: Origin, report: ExposureRepor
 }
 
 /** Lets a message about a schedule's problem name the machines that wait for that schedule. */
-export function addWaitingMachines(message: NotificationMessage, titles: readonly string[]): NotificationMessage {
+export function addWaitingMachines(message: NotificationMessage, machines: readonly MachineRef[]): NotificationMessage {
+  const titles = machines.map(({ machine }) => machine);
   if (titles.length === 0) return message;
-  const paragraph = nameMachines(titles, 'is waiting for security fixes', 'are waiting for security fixes');
+  const paragraph = nameMachines(machines, 'is waiting for security fixes', 'are waiting for security fixes');
   const named = addNotificationFact(message, { name: formatList(titles), value: 'waiting for security fixes' });
   return message.plain === undefined ? named : { ...named, plain: [...message.plain, paragraph] };
 }
 
 /** A subject and a push count many machines, and the mail names them all. */
-function nameMachines(titles: readonly string[], singular: string, plural: string): Paragraph {
-  const headline = `${formatList(titles.map(getShortName))} ${titles.length === 1 ? singular : plural}`;
+function nameMachines(machines: readonly MachineRef[], singular: string, plural: string): Paragraph {
+  const headline = `${formatList(machines.map(getShortName))} ${machines.length === 1 ? singular : plural}`;
   const short =
-    titles.length > maxNamesInHeadline ? { headline: `${titles.length} machines ${plural}`, fullHeadline: headline } : { headline };
+    machines.length > maxNamesInHeadline ? { headline: `${machines.length} machines ${plural}`, fullHeadline: headline } : { headline };
   return { level: 'important', ...short };
 }
 
@@ -68,15 +62,15 @@ function buildMessage(origin: Origin, paragraph: Paragraph, facts: NotificationM
 
 function describeGroup(origin: Origin, { verdicts, isReminder }: ExposureGroup): NotificationMessage {
   const [first] = verdicts;
-  const titles = verdicts.map(({ machine }) => machine);
+
   const isAlike = verdicts.every(
     ({ summary, steps }) => summary === first?.summary && JSON.stringify(steps) === JSON.stringify(first.steps),
   );
   const age = formatDays(origin.atMs - Math.min(...(isAlike ? verdicts : verdicts.slice(0, 1)).map(({ sinceMs }) => sinceMs)));
-  const describe = ({ machine, summary }: ExposureVerdict): string =>
-    isAlike ? capitalizeSentence(summary) : `${getShortName(machine)}: ${summary}`;
+  const describe = (verdict: ExposureVerdict): string =>
+    isAlike ? capitalizeSentence(verdict.summary) : `${getShortName(verdict)}: ${verdict.summary}`;
   const paragraph: Paragraph = {
-    ...nameMachines(titles, ...describeCondition(verdicts, isReminder ? 'still ' : '')),
+    ...nameMachines(verdicts, ...describeCondition(verdicts, isReminder ? 'still ' : '')),
     details: [
       ...(first === undefined ? [] : [`${describe(first)}.`]),
       ...(isReminder || first?.level === 'overdue' ? describeAge(first?.cause, age) : []),
@@ -85,7 +79,7 @@ function describeGroup(origin: Origin, { verdicts, isReminder }: ExposureGroup):
     members: isAlike ? [] : verdicts.slice(1).map((verdict) => ({ headline: describe(verdict), advice: toSentences(verdict.steps) })),
   };
   const facts = verdicts.map(({ machine, summary }) => ({ name: machine, value: summary }));
-  return addDismissAdvice({ ...buildMessage(origin, paragraph, facts), severity: 'warning', code: 'exposure' }, titles);
+  return addDismissAdvice({ ...buildMessage(origin, paragraph, facts), severity: 'warning', code: 'exposure' }, verdicts);
 }
 
 function describeCondition(verdicts: readonly ExposureVerdict[], still: string): readonly [string, string] {
@@ -106,9 +100,9 @@ function toSentences(steps: readonly AdviceStep[]): readonly AdviceStep[] {
   return steps.map((step) => ({ ...step, text: `${capitalizeSentence(step.text)}${step.command === undefined ? '.' : ''}` }));
 }
 
-function describeEnd(origin: Origin, titles: readonly string[]): NotificationMessage {
-  const paragraph = nameMachines(titles, 'is no longer overdue for security fixes', 'are no longer overdue for security fixes');
-  const facts = titles.map((name) => ({ name, value: 'no longer overdue' }));
+function describeEnd(origin: Origin, machines: readonly MachineRef[]): NotificationMessage {
+  const paragraph = nameMachines(machines, 'is no longer overdue for security fixes', 'are no longer overdue for security fixes');
+  const facts = machines.map(({ machine: name }) => ({ name, value: 'no longer overdue' }));
   return { ...buildMessage(origin, { ...paragraph, level: 'success' }, facts), code: 'exposure' };
 }
 
@@ -131,7 +125,7 @@ function describeUnpatchedGuests(
     const { value, describe } = omissions[cause];
     const titles = group.map(({ title }) => title);
     const paragraph: Paragraph = {
-      ...nameMachines(titles, ...predicates),
+      ...nameMachines(group.map(getRowMachine), ...predicates),
       // A guest without a schedule is still checked, so its missing fixes are reported.
       details: [describe(titles.length === 1 ? 'it' : 'them'), ...(cause === 'unscheduled' ? [] : ['No reminder follows.'])],
       advice: [

@@ -10,6 +10,7 @@ export const reportedExposureSchema = z.object({
   key: z.string(),
   machine: z.string(),
   vmid: z.number().optional(),
+  name: z.string().optional(),
   /** True if no other problem explains it, although one may explain a further exposure of the machine. */
   hasOwnCause: z.boolean().optional(),
   /** The last time at which it had its level. A fix that appears later is another exposure. */
@@ -68,12 +69,12 @@ export function compareExposures(
   const known = new Map(before.map((entry) => [entry.key, entry]));
   const open = new Map<string, ReportedExposure & { readonly verdict: ExposureVerdict }>();
   for (const verdict of verdicts.filter(({ level, dismissal }) => (level === 'overdue' || level === 'choice') && dismissal === undefined)) {
-    const { machine, vmid } = verdict;
+    const { machine, vmid, name } = verdict;
     const key = getKey(verdict);
     const { atMs = nowMs, state = isExplained(verdict) ? 'explained' : 'waiting' } = known.get(key) ?? {};
     // No other problem's message has said that the timer is off.
     const isNews = state === 'explained' && verdict.cause === 'timer-off';
-    const entry = { key, machine, vmid, hasOwnCause: !isExplained(verdict), seenAtMs: nowMs, atMs, verdict };
+    const entry = { key, machine, vmid, name, hasOwnCause: !isExplained(verdict), seenAtMs: nowMs, atMs, verdict };
     if (!open.has(key)) open.set(key, { ...entry, state: isNews ? 'waiting' : state });
   }
   const isDue = ({ state, atMs }: ReportedExposure, verdict: ExposureVerdict): boolean => {

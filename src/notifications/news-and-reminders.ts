@@ -10,6 +10,7 @@ import { getProblemLabel, type MachineProblem } from '../model/records/open-prob
 import type { AdviceStep } from '../model/text/advice-steps.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
 import type { LeftSnapshot } from '../model/copies/copy-text.ts';
+import type { MachineRef } from '../model/guests/guest-identities.ts';
 
 const alertSchema = z.object({
   /**
@@ -22,6 +23,9 @@ const alertSchema = z.object({
   schedule: z.string().optional(),
   run: z.string().optional(),
   subject: z.string(),
+  /** Only the alert of a guest has these two. */
+  vmid: z.number().optional(),
+  name: z.string().optional(),
   /** It identifies the alert within its source and schedule, and stays the same while its texts change. */
   key: z.string(),
   label: z.string(),
@@ -56,6 +60,10 @@ export type Alert = Readonly<z.infer<typeof alertSchema>> & {
   readonly leftSnapshot?: LeftSnapshot;
 };
 export type AlertState = Readonly<z.infer<typeof alertStateSchema>>;
+
+export function getAlertMachine({ subject, vmid, name }: Alert): MachineRef {
+  return { machine: subject, vmid, name };
+}
 
 export interface AlertObservation {
   readonly current: readonly Alert[];
@@ -150,9 +158,13 @@ export function listMachineAlerts(problems: readonly MachineProblem[]): readonly
   return problems
     .filter(({ isUnconfirmed }) => isUnconfirmed !== true)
     .map(
-      ({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched, faultyPool, facts = {} }, index, confirmed): Alert => ({
+      (
+        { machine, vmid, name, kind, summary, evidence, steps, sinceMs, run, isUnwatched, faultyPool, facts = {} },
+        index,
+        confirmed,
+      ): Alert => ({
         source: 'machine',
-        ...omitUndefined({ run, isUnwatched, isTakenBack: facts.isTakenBack, problem: confirmed[index] }),
+        ...omitUndefined({ vmid, name, run, isUnwatched, isTakenBack: facts.isTakenBack, problem: confirmed[index] }),
         ...(followsFailedUpgrade(machine, kind, problems) || (kind === 'unpatched' && isKnownPoolFault(faultyPool, run, problems))
           ? { isConsequence: true }
           : {}),

@@ -11,6 +11,7 @@ import { toNotificationFacts, getNotificationRunFields, type NameValuePair } fro
 import { readTurn } from '../engine/turns/turn-state.ts';
 import { buildParagraph, describeMachines } from './plain/sentences.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
+import { toMachineRefs } from '../model/guests/guest-identities.ts';
 
 type Announcement = RunEventPayload<'reboot.announced'>;
 
@@ -132,9 +133,9 @@ function describeReboot(
       `a reboot is due (${why})`,
       locked.length === 0 ? 'the run continues by itself, so you need to do nothing' : '',
     ]),
-    ...describeMachines('important', locked, 'will need you to unlock it', 'will need you to unlock them'),
-    ...describeMachines('important', down, 'will be down during the reboot'),
+    ...describeMachines('important', toMachineRefs(locked, state), 'will need you to unlock it', 'will need you to unlock them'),
+    ...describeMachines('important', toMachineRefs(down, state), 'will be down during the reboot'),
     ...(['none', 'healthy'].includes(pools) ? [] : [buildParagraph('important', 'Its ZFS pools are not known to be healthy', [pools])]),
-    ...describeMachines('success', moved, 'runs on another node meanwhile', 'run on other nodes meanwhile'),
+    ...describeMachines('success', toMachineRefs(moved, state), 'runs on another node meanwhile', 'run on other nodes meanwhile'),
   ];
 }

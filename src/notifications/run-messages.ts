@@ -35,7 +35,7 @@ import { cmd, joinText, rich, type RichText } from '../model/text/rich-text.ts';
 import { formatSkipReason } from '../model/plan/skip-causes.ts';
 import { buildParagraph, describeMachines } from './plain/sentences.ts';
 import { describePause } from './plain/pause.ts';
-import { getShortName } from '../report/status/problem-text.ts';
+import { toMachineRef, getShortName } from '../model/guests/guest-identities.ts';
 
 /**
  * Builds the notification for a journal entry, or returns `undefined` if the event does not need one. The paragraphs of a run's end
@@ -282,18 +282,18 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     plain: [
       buildParagraph(
         'success',
-        `${rolledBack === undefined ? `Work on ${formatMachineCounts(listPlannedTurns(state.plan))}` : `The rollback of ${getShortName(rolledBack)}`} has started`,
+        `${rolledBack === undefined ? `Work on ${formatMachineCounts(listPlannedTurns(state.plan))}` : `The rollback of ${getShortName(toMachineRef(rolledBack, state))}`} has started`,
         [reason === undefined ? '' : `the reason is "${reason}"`],
       ),
       ...describeMachines(
         'minor',
-        order.map(([name]) => name),
+        order.map(([name]) => toMachineRef(name, state)),
         'is in the plan',
         'are in the plan',
       ),
       ...describeMachines(
         'minor',
-        nodePlans.flatMap(({ node, rebootReasons }) => (rebootReasons.length === 0 ? [] : node)),
+        nodePlans.flatMap(({ node, rebootReasons }) => (rebootReasons.length === 0 ? [] : { machine: node })),
         'will reboot',
       ),
     ],

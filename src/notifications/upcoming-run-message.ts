@@ -46,10 +46,11 @@ import { cmd, joinText, rich } from '../model/text/rich-text.ts';
 import { describeSuspectUpdates } from '../model/packages/suspect-update.ts';
 import { restartRiskCheck } from '../model/restart-facts/restart-risks.ts';
 import { capitalize } from '../model/text/sentences.ts';
-import { buildParagraph, describeMachines, groupBy } from './plain/sentences.ts';
+import { buildParagraph, describeMachines, groupBy, describeAlike } from './plain/sentences.ts';
 import { describeBlockers } from './plain/pause.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
 import { describeObstacles } from './plain/obstacles.ts';
+import { toMachineRefs, toMachineRef } from '../model/guests/guest-identities.ts';
 
 export interface PlanApprovalStatus {
   /** The stored approval. It is missing if no plan has been approved. */
@@ -241,7 +242,7 @@ function listApprovalFacts(plan: Plan): readonly NoticeLine[] {
   const describe = (name: string, what: string, titles: readonly string[], predicate: string): readonly NoticeLine[] =>
     titles.length === 0
       ? []
-      : [[name, `${what} ${formatAllNames(titles)}`, ...describeMachines('important', titles, predicate).map(advise)]];
+      : [[name, `${what} ${formatAllNames(titles)}`, ...describeMachines('important', toMachineRefs(titles, plan), predicate).map(advise)]];
   const listAffected = (wanted: WithholdingCause): readonly string[] =>
     listUpdatesLeftByApproval(plan).flatMap(({ subject, withheld }) => (withheld.some(({ cause }) => cause === wanted) ? subject : []));
   return [
@@ -286,7 +287,7 @@ function describeOrder(plan: Plan, admittedPlan: Plan, earlierRuns: readonly Run
   return [
     `${chooseNodeOrMachineLabel(listPlannedTurns(plan))}s`,
     `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
-    ...describeMachines('minor', others, `is ${predicate}`, `are ${predicate}`),
+    ...describeMachines('minor', toMachineRefs(others, plan), `is ${predicate}`, `are ${predicate}`),
   ];
 }
 
@@ -312,8 +313,8 @@ function listInterruptionFacts(plan: Plan, missingDrivers: readonly Finding[], e
     [
       'reboots',
       [...describe('certain', ''), ...describe('possible', ' may restart')].join('; ') || 'none expected',
-      ...describeMachines('important', listTitles('certain'), 'will reboot'),
-      ...describeMachines('important', listTitles('possible'), 'may restart'),
+      ...describeMachines('important', toMachineRefs(listTitles('certain'), plan), 'will reboot'),
+      ...describeMachines('important', toMachineRefs(listTitles('possible'), plan), 'may restart'),
     ],
     ['guests down', formatExpectedDowntime(plan, earlierRuns), ...describeDowntime(plan, earlierRuns)],
     ...(plan.endedByRestart === undefined
@@ -339,9 +340,9 @@ function listSuspectFacts({ machines = [], skippedMachines }: Plan): readonly No
     const listVersions = (some: typeof updates): readonly string[] => [...new Set(some.map((update) => `${update.name} ${update.to}`))];
     const paragraphs = hasReason
       ? [...new Set(updates.map(({ reason }) => reason))].flatMap((why) =>
-          describeMachines('minor', listVersions(updates.filter(({ reason }) => reason === why)), `will be ${name} (${why})`),
+          describeAlike('minor', listVersions(updates.filter(({ reason }) => reason === why)), `will be ${name} (${why})`),
         )
-      : describeMachines('minor', listVersions(updates), `will be ${name}`);
+      : describeAlike('minor', listVersions(updates), `will be ${name}`);
     return updates.length === 0 ? [] : [[name, formatAllNames(listVersions(updates)), ...paragraphs]];
   };
   return [
@@ -353,10 +354,12 @@ function listSuspectFacts({ machines = [], skippedMachines }: Plan): readonly No
 }
 
 /** Names the guests that get a backup, and those that get nothing although their settings ask for a snapshot. */
-function listProtectionFacts({ machines = [] }: Plan): readonly NoticeLine[] {
+function listProtectionFacts({ machines = [], identities }: Plan): readonly NoticeLine[] {
   const describe = (name: string, predicate: string, isAffected: (turn: MachinePlan) => boolean): readonly NoticeLine[] => {
     const titles = machines.filter(isAffected).map(({ machine }) => machine);
-    return titles.length === 0 ? [] : [[name, formatAllNames(titles), ...describeMachines('minor', titles, predicate)]];
+    return titles.length === 0
+      ? []
+      : [[name, formatAllNames(titles), ...describeMachines('minor', toMachineRefs(titles, { identities }), predicate)]];
   };
   return [
     ...describe('backup first', 'will be backed up first', (turn) => findPlannedBackup(turn) !== undefined),
@@ -440,7 +443,7 @@ function describeDowntime(plan: Plan, earlierRuns: readonly RunState[]): readonl
     ...groupBy(guests, ({ predicate }) => predicate).flatMap((group) =>
       describeMachines(
         'important',
-        group.map(({ title }) => title),
+        group.map(({ title }) => toMachineRef(title, plan)),
         group[0].predicate,
       ),
     ),

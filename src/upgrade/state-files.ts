@@ -20,9 +20,12 @@ import { restoreSkipCauses } from './journals/turn-notes.ts';
 import { markUpToDateSkips } from './journals/up-to-date.ts';
 import { convertRecords } from './records/record-file.ts';
 import { convertUpdateTrials } from './update-trials.ts';
-import { identifyMachines } from './machine-identities.ts';
+import { identifyMachines, addGuestNames } from './machine-identities.ts';
+import { dismissalsPath } from '../engine/inventory/dismissal-file.ts';
+import { convertDismissals } from './skip-blockers.ts';
 
 const exposureAlertsPath = 'exposure-alerts.json';
+const alertsPath = 'alerts.json';
 
 /** Lists the files that may need a conversion, each with the lock that its writers take. */
 export async function listStateFiles(store: StateStore): Promise<readonly { readonly path: string; readonly lock?: string }[]> {
@@ -31,6 +34,8 @@ export async function listStateFiles(store: StateStore): Promise<readonly { read
     { path: inventoryPath, lock: 'inventory' },
     { path: updateTrialsPath, lock: 'update-trials' },
     { path: exposureAlertsPath, lock: 'alerts' },
+    { path: alertsPath, lock: 'alerts' },
+    { path: dismissalsPath, lock: 'dismissals' },
     ...(await listStoredScheduleNames(store)).map((schedule) => ({ path: getScheduleFilePath(schedule, 'last-start.json') })),
     ...(await store.list('plans')).map((name) => ({ path: `plans/${name}` })),
   ];
@@ -48,7 +53,12 @@ async function convertDocument(path: string, text: string | undefined, store: St
   if (path === machineRecordsPath) return convertRecords(text, store);
   if (text === undefined) return undefined;
   if (path === updateTrialsPath) return convertUpdateTrials(text);
-  if (path === exposureAlertsPath) return convertExposureAlerts(text, withUpgradedState(store));
+  if (path === dismissalsPath) return convertDismissals(text);
+  if (path === alertsPath) return addGuestNames(text);
+  if (path === exposureAlertsPath) {
+    const converted = await convertExposureAlerts(text, withUpgradedState(store));
+    return addGuestNames(converted === undefined ? text : JSON.stringify(converted)) ?? converted;
+  }
   if (path.startsWith('plans/')) return convertSavedPlan(text);
   return path.endsWith('last-start.json') ? convertLastStart(text) : undefined;
 }

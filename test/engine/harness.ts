@@ -32,6 +32,7 @@ import { patchRunStages } from '../../src/stages/index.ts';
 import { runProxrollAgent } from '../sim/scenario-agent.ts';
 import { createTestWorld } from '../sim/test-world.ts';
 import type { MachineStageName, MachineStepName } from '../../src/model/plan/machine-steps.ts';
+import { identifyClusterGuests } from '../../src/model/guests/guest-identities.ts';
 
 export interface HarnessOptions {
   /** The default is three nodes with one VM each. proxroll runs on pve1. */
@@ -95,7 +96,10 @@ export class EngineHarness {
       await harness.drive(writeClusterLockHolderFile(local, { node: ownNode, run: runId, bootId: 'b1', sinceMs: ports.clock.now() }));
     const cluster = await harness.drive(stages.nodes.discover(harness.runtime));
     const began = { run: runId, node: ownNode, bootId: 'b1', version: 'test', cluster: 'prod', only: [], ...options.began };
-    harness.#attach(await harness.drive(Journal.begin(ports.store, ports.clock, { type: 'run.began', ...began })), cluster);
+    harness.#attach(
+      await harness.drive(Journal.begin(ports.store, ports.clock, { type: 'run.began', ...began }, identifyClusterGuests(cluster))),
+      cluster,
+    );
     harness.#createdAtMs = harness.clock.elapsed();
     harness.commands.length = 0;
     harness.changingCommands.length = 0;

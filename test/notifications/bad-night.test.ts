@@ -12,12 +12,13 @@ import { describeObstacles } from '../../src/notifications/plain/obstacles.ts';
 import { toNodeLimitFinding } from '../../src/model/run/node-limit.ts';
 import { describeReminders, describeResolution } from '../../src/notifications/plain/problems.ts';
 import type { Alert } from '../../src/notifications/news-and-reminders.ts';
-import { began, toRunState } from '../report/run-fixtures.ts';
+import { began, toRunState, withIdentities, identifyTitle } from '../report/run-fixtures.ts';
 import { Repositories } from '../year/repositories.ts';
 import { toAdviceSteps } from '../../src/model/text/advice-steps.ts';
 import { cmd, rich } from '../../src/model/text/rich-text.ts';
 import { formatClearHaErrorHint } from '../../src/model/guests/guest.ts';
 import type { RunState } from '../../src/engine/journal/run-state.ts';
+import { findFailureCauseInLog } from '../../src/clients/core/failure-cause.ts';
 
 const receiver = {
   name: 'phone',
@@ -125,6 +126,7 @@ test('thirty broken guests make no longer a push, and the mail names them all', 
   const problems = names.map((name, index): MachineProblem => ({
     machine: `ct ${110 + index} (${name})`,
     vmid: 110 + index,
+    name,
     kind: 'damage',
     summary: '',
     steps: [],
@@ -198,8 +200,14 @@ test('a later result is no all-clear, and says that it has not checked an earlie
 });
 
 function readResult(state: Partial<RunState>, ...skips: readonly Pick<MachineProblem, 'machine' | 'summary' | 'steps' | 'facts'>[]) {
-  const problems = skips.map((skip): MachineProblem => ({ ...skip, kind: 'unpatched', sinceMs: 0, run: 'tonight' }));
-  const plain = describeResult({ ...toRunState([began]), run: 'tonight', phase: 'finished', ...state }, problems);
+  const problems = skips.map((skip): MachineProblem => ({
+    ...skip,
+    ...identifyTitle(skip.machine),
+    kind: 'unpatched',
+    sinceMs: 0,
+    run: 'tonight',
+  }));
+  const plain = describeResult(withIdentities<RunState>({ ...toRunState([began]), run: 'tonight', phase: 'finished', ...state }), problems);
   return readLastMessage({ messages: [{ ...emptyResult, plain }] });
 }
 
@@ -275,7 +283,16 @@ test('a guest that has just gone down heads the reminder of a lesser problem, bu
   const nowMs = 28 * 86_400_000;
   const problems: readonly MachineProblem[] = [
     { machine: 'nas', kind: 'repository', summary: 'its key has expired', steps: [], sinceMs: 0 },
-    { machine: 'ct 101 (wiki)', vmid: 101, kind: 'damage', summary: '', steps: [], sinceMs: nowMs, facts: { code: 'rejoin.deadline' } },
+    {
+      machine: 'ct 101 (wiki)',
+      vmid: 101,
+      name: 'wiki',
+      kind: 'damage',
+      summary: '',
+      steps: [],
+      sinceMs: nowMs,
+      facts: { code: 'rejoin.deadline' },
+    },
   ];
   const alerts = problems.map((problem): Alert => ({ ...skipAlert, subject: problem.machine, sinceMs: problem.sinceMs, problem }));
   const { message, mail } = readLastMessage({ messages: [{ ...emptyResult, plain: describeReminders(alerts, nowMs) }] });
@@ -286,10 +303,9 @@ test('a guest that has just gone down heads the reminder of a lesser problem, bu
   assert.notEqual(listPriorities(message)[0], 5);
 });
 
-test('the owner is no longer asked to wait once a problem has lasted', () => {
-  const skip = { machine: 'nas', summary: '', steps: [{ text: 'later runs try again; if this lasts, see the log on the machine' }] };
-  assert.match(readResult({ lastAtMs: 0 }, skip).mail, /\nLater runs try again\. If this lasts, see the log on nas\./);
-  assert.match(readResult({ lastAtMs: 7 * 86_400_000 }, skip).mail, /\nThis has lasted since 1 Jan, and needs you\. See the log on nas\./);
+test('advice for one machine names it', () => {
+  const skip = { machine: 'nas', summary: '', steps: [{ text: 'later runs try again; see the log on the machine' }] };
+  assert.match(readResult({ lastAtMs: 0 }, skip).mail, /\nLater runs try again\. See the log on nas\./);
 });
 
 test('an offline node heads the result once, without the command that removes it', () => {
@@ -304,10 +320,10 @@ test('an offline node heads the result once, without the command that removes it
 });
 
 test('an outage of the repositories quotes one error for all machines', () => {
-  const errors = 'Failed to fetch http://a Timeout / Failed to fetch http://b Timeout';
+  const errors = findFailureCauseInLog('E: Failed to fetch http://a Timeout\nE: Failed to fetch http://b Timeout\n');
   const skips = [1, 2].map((count) => ({
     machine: `pve${count}`,
-    summary: `it reaches no repository (${errors} / and ${count} more)`,
+    summary: `it reaches no repository (${errors})`,
     steps: [],
   }));
   assert.match(readResult({}, ...skips).mail, /\nIn each case, it reaches no repository \(Failed to fetch http:\/\/a Timeout\)\.\n/);
@@ -324,8 +340,8 @@ test('the result of a slow drain does not ask the owner to watch it', () => {
 test('a rollback heads a result before the guests that were only left unpatched', () => {
   const failure = { kind: 'failure', summary: 'apt-get failed', steps: [], sinceMs: 0, run: 'tonight' } as const;
   const problems: readonly MachineProblem[] = [
-    { ...failure, machine: 'ct 101 (web)', facts: { isUnchanged: true } },
-    { ...failure, machine: 'ct 102 (mail)', facts: { rollback: { fromMs: 0, toMs: 1, updateCount: 1 } } },
+    { ...failure, ...identifyTitle('ct 101 (web)'), facts: { isUnchanged: true } },
+    { ...failure, ...identifyTitle('ct 102 (mail)'), facts: { rollback: { fromMs: 0, toMs: 1, updateCount: 1 } } },
   ];
   const plain = describeResult({ ...toRunState([began]), run: 'tonight' }, problems);
   assert.match(readLastMessage({ messages: [{ ...emptyResult, plain }] }).mail, /^mail was rolled back and works /);

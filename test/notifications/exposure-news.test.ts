@@ -106,7 +106,12 @@ test('only a problem of the lead node explains the wait for it', () => {
 });
 
 test('names forty machines in a mail, and counts them in a push', () => {
-  const verdicts = Array.from({ length: 40 }, (_, index) => ({ ...nas, machine: `ct ${100 + index} (web${index})` }));
+  const verdicts = Array.from({ length: 40 }, (_, index) => ({
+    ...nas,
+    machine: `ct ${100 + index} (web${index})`,
+    vmid: 100 + index,
+    name: `web${index}`,
+  }));
   const [message] = buildExposureNotifications(
     { cluster: '', host: 'pve1', atMs: 8 * dayMs },
     { groups: [{ verdicts, isReminder: false }], ended: [], newGuests: [] },

@@ -7,12 +7,13 @@ import { buildNodeDownNotification } from '../../src/notifications/run-messages.
 import { buildEmail } from '../../src/notifications/email.ts';
 import { createSimDiscord, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { buildMessages } from './message-fixtures.ts';
-import { began, at, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
+import { began, at, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent, withIdentities } from '../report/run-fixtures.ts';
 import { buildNotificationRequest } from '../../src/notifications/delivery.ts';
 import { getHeadline, toReadableNotification } from '../../src/model/notifications/layout.ts';
 import { describePause } from '../../src/notifications/plain/pause.ts';
 import { describeResult } from '../../src/notifications/plain/result.ts';
 import { buildRunBlockedNotification } from '../../src/notifications/blocked-messages.ts';
+import type { RunState } from '../../src/engine/journal/run-state.ts';
 
 function received(reported: readonly TimedEvent[]): readonly string[] {
   return buildMessages(reported).map((message) => `${message.severity} ${message.kind} | ${formatNotificationSubject(message)}`);
@@ -284,7 +285,10 @@ test('keeps a lock, a temporary change and a cut-off transfer in a push', () => 
     { ...warning, headline: 'it has an encrypted disk', needsUnlock: true },
     { ...warning, headline: 'its restart has cut off a transfer' },
   ] as const;
-  const plain = describeResult({ ...toRunState(untilFinished), warnings, temporaryChanges: [{ kind: 'noout', node: 'pve2' }] }, []);
+  const plain = describeResult(
+    withIdentities<RunState>({ ...toRunState(untilFinished), warnings, temporaryChanges: [{ kind: 'noout', node: 'pve2' }] }),
+    [],
+  );
   const { outcome, text } = toReadableNotification({ ...(buildMessages(untilFinished).at(-1) ?? assert.fail()), plain }, 'push');
   assert.equal(outcome, 'nas needs you to unlock it');
   assert.match(String(text), /You must undo 1 temporary change by hand\.[^]*On nas, its restart has cut off a transfer\./);

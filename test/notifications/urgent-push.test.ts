@@ -6,7 +6,7 @@ import type { Paragraph } from '../../src/model/notifications/paragraph.ts';
 import type { GuestMove, RunState } from '../../src/engine/journal/run-state.ts';
 import { describeEarlierPause, describeLastingPause } from '../../src/notifications/plain/pause.ts';
 import { describeResult } from '../../src/notifications/plain/result.ts';
-import { toRunState, untilFinished, untilPaused } from '../report/run-fixtures.ts';
+import { toRunState, untilFinished, untilPaused, withIdentities } from '../report/run-fixtures.ts';
 
 const filler = (count: number): string => 'word '.repeat(count).trim();
 const action = { text: 'Check the console of pve2, then', command: 'proxroll resume' };
@@ -30,11 +30,11 @@ for (const [title, plain] of Object.entries(cases))
     assert.doesNotMatch(String(text), /Evidence/);
   });
 
-const pausedRun: RunState = {
+const pausedRun = withIdentities<RunState>({
   ...toRunState(untilPaused),
   temporaryChanges: [{ kind: 'guest-stopped', guest: 'lxc', vmid: 111, title: 'ct 111 (dns)', home: 'pve2' }],
   guests: [{ vmid: 111, how: 'shutdown', end: 'arrived' } as GuestMove],
-};
+});
 
 test('the reminder of a pause names the guests that are down', () => {
   assert.equal(describeLastingPause(pausedRun, 0, true).details?.at(-1), 'As far as proxroll knows, dns is down.');

@@ -11,7 +11,15 @@ import { describeProblem } from '../../src/report/status/problem-text.ts';
 
 const at = (day: number, minute: number): number => fromLocalTime(Date.UTC(2026, 3, day) / 86_400_000, minute);
 const steps = [{ text: 'check the log', command: 'journalctl -b -e' }];
-const base: MachineProblem = { machine: 'ct 104 (wiki)', vmid: 104, kind: 'damage', summary: 'apt-get failed', steps, sinceMs: 0 };
+const base: MachineProblem = {
+  machine: 'ct 104 (wiki)',
+  vmid: 104,
+  name: 'wiki',
+  kind: 'damage',
+  summary: 'apt-get failed',
+  steps,
+  sinceMs: 0,
+};
 const broken = { code: 'rejoin.deadline', evidence: 'wiki.service has failed', wayBack: { atMs: 0, snapshot: 'before' } };
 const rollback = { fromMs: 0, toMs: 1, updateCount: 2 };
 const [down, log] = ['wiki is down after its update', 'journalctl -b -e'];
@@ -88,7 +96,7 @@ test('dates a period on a later day, and both ends across midnight', () => {
 test('lists machines with the same obstacle together, but each damaged one by itself', () => {
   const list = (kind: MachineProblem['kind']): readonly string[] =>
     formatProblemList(
-      ['a', 'b', 'c'].map((machine) => ({ ...base, machine, kind })),
+      ['a', 'b', 'c'].map((machine) => ({ ...base, machine, name: machine, kind })),
       0,
       { width: 80, colour: false },
     );

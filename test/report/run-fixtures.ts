@@ -6,6 +6,9 @@ import { buildNodeStepId, type Step, type NodeStepKind } from '../../src/model/p
 import type { RunState } from '../../src/engine/journal/run-state.ts';
 import { replayJournalEntries } from '../../src/engine/journal/run-state-reducer.ts';
 import { cmd, rich } from '../../src/model/text/rich-text.ts';
+import { identifyNamedGuests } from '../../src/model/guests/guest-identities.ts';
+import { parseGuestTitle } from '../../src/upgrade/guest-title.ts';
+import { omitUndefined } from '../../src/model/omit-undefined.ts';
 
 process.env['TZ'] = 'UTC';
 
@@ -18,7 +21,7 @@ export function at(seconds: number): number {
 export type TimedEvent = readonly [seconds: number, event: RunEvent];
 
 export function toJournalEntries(reported: readonly TimedEvent[]): readonly JournalEntry[] {
-  return reported.map(([seconds, event], seq) => ({ v: 1, seq, at: at(seconds), event }));
+  return reported.map(([seconds, event], seq) => ({ v: 1, seq, at: at(seconds), event, ...identifyNamedGuests(event, parseGuestTitle) }));
 }
 
 export function toRunState(reported: readonly TimedEvent[]): RunState {
@@ -173,3 +176,14 @@ export const untilFinished: readonly TimedEvent[] = [
   ],
   [403, { type: 'run.finished', patched: ['pve2', 'pve1'], left: ['pve3: nothing pending, no reboot due'] }],
 ];
+
+/** Gives hand-made data the identities that a journal stores for the guests that it names. */
+export function withIdentities<T extends object>(data: T): T {
+  return { ...data, ...identifyNamedGuests(data, parseGuestTitle) };
+}
+
+/** Returns the fields that identify a machine in a problem or an alert. */
+export function identifyTitle(machine: string): { readonly machine: string; readonly vmid?: number; readonly name?: string } {
+  const { vmid, name } = parseGuestTitle(machine) ?? {};
+  return { machine, ...omitUndefined({ vmid, name }) };
+}

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { JournalUpgrade } from '../../src/upgrade/journals/events.ts';
 
 function convert(stored: object, version = 1): Readonly<Record<string, unknown>> {
-  return { ...new JournalUpgrade().convert(stored, version, JSON.stringify(stored), []) };
+  return { ...new JournalUpgrade().convert(stored, version, JSON.stringify(stored), []).event };
 }
 
 const kernels: readonly [step: string, detail: string | undefined, kernel: string | undefined][] = [

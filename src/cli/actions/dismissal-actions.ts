@@ -7,7 +7,6 @@ import { readMachineRecords, readSiteProblems, updateMachineRecords } from '../.
 import { listDiscoveredMachines, listMeanings, nameStoredMachine } from '../../engine/targets/machine-names.ts';
 import { updateDismissals } from '../../inventory/update-dismissals.ts';
 import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { dismissMachine, listShownProblems } from '../../model/inventory/dismissals.ts';
 import { isSameMachine } from '../../model/inventory/exposure-verdict.ts';
 import type { InventoryRow } from '../../model/inventory/inventory.ts';
@@ -63,7 +62,12 @@ export function createDismissalActions(
         if (note.untilMs === undefined) await settle(target, added, 'passed');
         const problems = await readProblems(target);
         const isAccepted = (hadDoubt && problems.every(({ kind }) => kind !== 'doubt')) || undefined;
-        results.push({ machine: machine.machine, isChanged: added.length > 0, problems, ...omitUndefined({ isAccepted }) });
+        results.push({
+          machine: machine.machine,
+          isChanged: added.length > 0,
+          problems,
+          ...omitUndefined({ vmid: machine.vmid, isAccepted }),
+        });
       }
       return results;
     },
@@ -114,12 +118,11 @@ async function findTargets(names: readonly string[], runtime: Runtime): Promise<
 /** A guest's name alone is left to the cluster, because another guest may have it by now. */
 function findStoredTarget(name: string, targets: readonly Target[], config: Runtime['config']): Target | undefined {
   const named = targets.map((target) => ({
-    ...nameStoredMachine(target.machine, config),
-    ...omitUndefined({ vmid: target.vmid }),
+    ...nameStoredMachine(target, config),
     target,
   }));
-  const isCertain = (parseVmidReference(name) ?? parseGuestTitle(name)) !== undefined;
-  return listMeanings(name, named).find(({ kind }) => isCertain || kind !== 'guest')?.target;
+  const isCertain = parseVmidReference(name) !== undefined;
+  return listMeanings(name, named).find(({ kind, title }) => isCertain || kind !== 'guest' || title === name)?.target;
 }
 
 /** The machine that last had this name counts unless another one has it now. */

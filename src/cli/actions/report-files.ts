@@ -36,7 +36,7 @@ export async function writeReportFiles(store: StateStore, run: string, redact: (
   try {
     const report = await loadRunReport(store, run);
     const written =
-      (await writeFileToRunDirectory(store, run, 'report.json', redact(formatJsonOutput(renderJson(reportOutput, report))))) &&
+      (await writeFileToRunDirectory(store, run, 'report.json', redact(formatJsonOutput(renderJson(reportOutput, report, report))))) &&
       (await writeFileToRunDirectory(store, run, 'report.txt', redact(formatRunReport(report, { width: reportWidth, colour: false })))) &&
       (await writeFileToRunDirectory(store, run, 'report.html', redact(renderHtmlReport(report))));
     return written ? { kind: 'written', path: `runs/${run}/report.html` } : { kind: 'failed', why: 'the disk is full' };

@@ -18,6 +18,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatPlanWithFindings } from '../output/plan-output.ts';
 import { checkOutput } from '../json/planning.ts';
 import { rich } from '../../model/text/rich-text.ts';
+import { identifyClusterGuests } from '../../model/guests/guest-identities.ts';
 
 interface CheckOptions {
   readonly json?: true;
@@ -60,6 +61,7 @@ export async function checkRun(
   session.setRunScope(omitUndefined({ accept, schedule }), targets);
   const actions = await session.connect();
   const result = await actions.check();
+  session.addGuestIdentities(identifyClusterGuests(result.cluster));
   const blockingRun = await findBlockingRun(actions, session.globals.schedule);
   const reboot = blockingRun === undefined && !isInteractiveRun ? await actions.checkReboots(result) : undefined;
   const open = (reboot ?? result).findings.filter(({ fixes = [] }) => !isInteractiveRun || !fixes.some(({ shutsDown }) => shutsDown));
@@ -118,7 +120,7 @@ function printAssessment(session: CliSession, assessment: ReleaseAssessment, tex
   const { blocked, findings, sequence } = assessment;
   // An id that matches nothing is not an error, because the printed commands repeat the ids after their nodes have been upgraded.
   for (const id of accept) if (!findings.some((finding) => finding.id === id)) session.printNotice(`No current finding has the id ${id}.`);
-  if (json) session.printJson(checkOutput, { blocked, findings: sortFindingsBySeverity(findings), sequence });
+  if (json) session.printJson(checkOutput, { blocked, findings: sortFindingsBySeverity(findings), sequence }, assessment);
   else session.print(text);
   session.exit = blocked ? Exit.blocked : Exit.ok;
 }

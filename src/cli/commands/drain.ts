@@ -99,7 +99,7 @@ async function confirmStillDrained(session: CliSession, actions: CliActions, nod
       rich`repair that, or end the maintenance: ${cmd`proxroll undrain ${node}`}`,
       Exit.blocked,
     );
-  if (json) session.printJson(runStatusOutput, { ...buildRunStatusJson(state), changed: false });
+  if (json) session.printJson(runStatusOutput, { ...buildRunStatusJson(state), changed: false }, state);
   else session.print(`${node} is already drained, so nothing was changed. When the work is done: proxroll undrain ${node}`);
 }
 

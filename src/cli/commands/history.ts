@@ -37,6 +37,7 @@ import { formatPeriodReport } from '../../report/history/period-text.ts';
 import { periodReportOutput } from '../json/period-report.ts';
 import { findClosestName, listMeanings, nameNode, nameStoredMachine, type NamedMachine } from '../../engine/targets/machine-names.ts';
 import { requireMachine } from '../options/machine-argument.ts';
+import type { GuestIdentities } from '../../model/guests/guest-identities.ts';
 
 interface HistoryOptions {
   readonly since?: number;
@@ -85,8 +86,9 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
       const actions = await session.connectForRecords();
       const isServiceActive = reportServiceActivity(session, await readServiceActivity(actions));
       const read = async (name: string) => markIfInterrupted((await actions.readRun(name)).state, isServiceActive);
-      const diff = compareRuns(await read(run), await read(other));
-      if (hasJsonOption(command)) session.printJson(runComparisonOutput, diff);
+      const states = [await read(run), await read(other)] as const;
+      const diff = compareRuns(...states);
+      if (hasJsonOption(command)) session.printJson(runComparisonOutput, diff, ...states);
       else session.print(formatRunComparison(diff, session.textOptions()));
     });
   history
@@ -153,7 +155,7 @@ async function readPeriodReport(session: CliSession, { since, until = Infinity }
   return buildPeriodReport(history, since, Math.max(since ?? -Infinity, Math.min(until, session.environment.clock.now())));
 }
 
-interface ListedRun<T> {
+interface ListedRun<T> extends GuestIdentities {
   readonly beganAtMs?: number;
   readonly isUneventful?: boolean;
   readonly row: T;
@@ -167,12 +169,21 @@ async function listRuns(session: CliSession, { since = -Infinity, until = Infini
     actions.mapRuns((run): ListedRun<T> => {
       if (run.kind === 'damaged') return { row: format([run]) };
       const state = markIfInterrupted(run.state, isServiceActive);
-      return { beganAtMs: state.beganAtMs, isUneventful: isUneventfulRun(state), row: format([{ ...run, state }]) };
+      return {
+        beganAtMs: state.beganAtMs,
+        isUneventful: isUneventfulRun(state),
+        identities: state.identities,
+        row: format([{ ...run, state }]),
+      };
     }, cacheName);
   const isInPeriod = ({ beganAtMs = since }: ListedRun<unknown>): boolean => beganAtMs >= since && beganAtMs <= until;
   if (json) {
-    const listed = (await read('history-json', buildRunHistoryJson)).filter(isInPeriod).flatMap(({ row }) => row);
-    return session.printJson(runListOutput, listed);
+    const runs = (await read('history-json', buildRunHistoryJson)).filter(isInPeriod);
+    return session.printJson(
+      runListOutput,
+      runs.flatMap(({ row }) => row),
+      ...runs,
+    );
   }
   const stored = await read('history-text', formatRunHistory);
   const runs = stored.filter(isInPeriod);
@@ -186,13 +197,11 @@ async function listRuns(session: CliSession, { since = -Infinity, until = Infini
 /** The records know every guest that a run or a refresh has seen, so this works while the cluster is down. */
 async function listRecordedMachines(session: CliSession): Promise<readonly RecordedMachine[]> {
   const [config, actions] = [await session.readConfigFile(), await session.connectForRecords()];
-  const guests = (await actions.readMachineRecords()).flatMap(({ guest, isGone }) =>
-    isGone === true || guest === undefined
-      ? []
-      : { ...nameStoredMachine(formatGuestTitle({ ...guest, name: guest.name ?? '' }), config), guest },
+  const guests = (await actions.readMachineRecords()).flatMap(({ title, guest, isGone }) =>
+    isGone === true || guest === undefined ? [] : { ...nameStoredMachine({ ...guest, machine: title }, config), guest },
   );
   const others = Object.entries(config.machines).flatMap(([key, entry]) =>
-    entry.kind === 'unifi' || entry.vmid !== undefined ? [] : nameStoredMachine(key, config),
+    entry.kind === 'unifi' || entry.vmid !== undefined ? [] : nameStoredMachine({ machine: key }, config),
   );
   return [...(await actions.listNodeNames()).map(nameNode), ...guests, ...others];
 }
@@ -236,11 +245,12 @@ async function showGuest(session: CliSession, guest: GuestFingerprint, json: boo
 }
 
 async function showRun(session: CliSession, run: string, json: boolean): Promise<void> {
-  const { entries } = await (await session.connectForRecords()).readRun(run);
+  const { entries, state } = await (await session.connectForRecords()).readRun(run);
   if (json)
     session.printJson(
       journalOutput,
-      entries.map(({ clock: _clock, ...entry }) => entry),
+      entries.map(({ clock: _clock, identities: _identities, ...entry }) => entry),
+      state,
     );
   else session.print(formatFullRunLog(entries, session.globals.debug));
 }

@@ -14,7 +14,6 @@ import {
   type HoldRequest,
 } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { describeRelease } from '../../model/holds-and-freezes/hold-periods.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import type { HoldFileContents } from '../../model/cluster/node.ts';
 import { parsePointInTime } from '../../model/time/point-in-time.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
@@ -24,6 +23,8 @@ import type { CliSession } from '../session.ts';
 import { holdOutput } from '../json/controls.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { findScheduleToHold, holdSchedule, unholdSchedule } from './hold-schedule.ts';
+import { posixQuote } from '../../model/text/posix-quote.ts';
+import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
 
 interface HoldOptions {
   readonly cluster?: true;
@@ -97,7 +98,7 @@ function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions
 
 /** A shell would split a name such as `ct 102` or `node pve1`, so advice uses the form that means the same in one word. */
 function toSingleWord(name: string): string {
-  return `${parseGuestTitle(name.trim().toLowerCase())?.vmid ?? name.trim().replace(/\s*[\s:/]\s*/, (gap) => gap.trim() || ':')}`;
+  return posixQuote(`${parseVmidReference(name) ?? name.trim().replace(/^(node|machine)\s*[\s:/]\s*/i, '$1:')}`);
 }
 
 async function hold(session: CliSession, target: HoldTarget, options: HoldOptions): Promise<void> {

@@ -34,6 +34,7 @@ import { findSchedule } from '../../config/schedules.ts';
 import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { spellNodeOption } from '../options/machine-argument.ts';
+import { identifyClusterGuests } from '../../model/guests/guest-identities.ts';
 
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
@@ -82,7 +83,8 @@ async function showPlan(
     session.printNotice(formatPackageListRefreshNotice(machines));
   };
   const refreshOption = blockingRun === undefined ? { onRefresh } : {};
-  const { findings: checkFindings, plan, timerLimits = [] } = await actions.plan({ nodes: node, ...refreshOption });
+  const { cluster, findings: checkFindings, plan, timerLimits = [] } = await actions.plan({ nodes: node, ...refreshOption });
+  session.addGuestIdentities(identifyClusterGuests(cluster), plan);
   const changelogs = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
   // A closed maintenance window is only a warning here, because the plan can be approved now and executed later. It does not
   // matter to a plan without work.
@@ -143,7 +145,7 @@ const digestPattern = /^[0-9a-f]{12}$/;
 async function showPlanDiff(session: CliSession, first: string, second: string, json: boolean): Promise<void> {
   const [before, after] = [await loadPlanArgument(session, first), await loadPlanArgument(session, second)];
   const differences = diffPlans(before, after);
-  if (json) session.printJson(planDifferencesOutput, differences);
+  if (json) session.printJson(planDifferencesOutput, differences, before, after);
   else session.print(formatPlanDifferences(differences, session.textOptions()));
 }
 

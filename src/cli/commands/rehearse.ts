@@ -49,7 +49,7 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
       if (scenario === undefined) await printScheduleHolds(session, schedule ?? defaultScheduleName);
       const report = await runRehearseCommand(session, options);
       const { scenarioText } = report;
-      if (json) session.printJson(rehearsalOutput, buildRehearsalJson(report));
+      if (json) session.printJson(rehearsalOutput, buildRehearsalJson(report), report.plan);
       else session.print(formatRehearsalReport(report, { ...session.textOptions(), ...omitUndefined({ scenario }) }));
       if (!json && scenario === undefined && options.newKernel !== true && hasUntriedReboots(report))
         session.print(`To try the reboots too: proxroll ${formatCommandWithScope('rehearse', report.plan)} --new-kernel`);

@@ -51,8 +51,8 @@ export function addReportCommand(program: Command, session: CliSession): void {
       await (json ? emitJson(reportOutput, report) : emit(await render(report)));
 
       async function emitJson<T>(type: JsonType<T>, value: T): Promise<void> {
-        if (output === undefined) session.printJson(type, value);
-        else await emit(formatJsonOutput(renderJson(type, value)));
+        if (output === undefined) session.printJson(type, value, state);
+        else await emit(formatJsonOutput(renderJson(type, value, state)));
       }
 
       async function emit(text: string): Promise<void> {

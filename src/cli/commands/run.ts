@@ -38,6 +38,7 @@ import { fallbackPolicyLine } from '../../model/guest-policies/evacuation-method
 import { parseGuestRollbackRequest } from './rollback-guest.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { spellNodeOption } from '../options/machine-argument.ts';
+import { identifyClusterGuests } from '../../model/guests/guest-identities.ts';
 
 interface RunOptions extends NodeAndStageFilterOptions {
   readonly dryRun?: true;
@@ -180,6 +181,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
     planned,
   );
   const { plan } = planned;
+  session.addGuestIdentities(identifyClusterGuests(planned.cluster));
   const { findings } = preview.kind === 'blocked' ? preview : planned;
   if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, options);
   const text = formatPlanWithFindings(findings, preview.admittedPlan, session.textOptions(), earlier);

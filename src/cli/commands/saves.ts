@@ -53,7 +53,9 @@ export function addSavesCommand(program: Command, session: CliSession): void {
 /** The records also know a destroyed guest whose saves remain. */
 async function resolveGuest(word: string, session: CliSession, actions: CliActions): Promise<number> {
   const config = await session.readConfigFile();
-  const guests = (await actions.readMachineRecords()).flatMap(({ title, guest }) => (guest ? nameStoredMachine(title, config) : []));
+  const guests = (await actions.readMachineRecords()).flatMap(({ title, guest }) =>
+    guest ? nameStoredMachine({ ...guest, machine: title }, config) : [],
+  );
   const meanings = listMeanings(word, guests);
   const [vmid, ...others] = new Set(meanings.flatMap((one) => one.vmid ?? []));
   if (vmid !== undefined && others.length === 0) return vmid;

@@ -26,6 +26,7 @@ import { summarizeSaves } from '../../model/copies/saves.ts';
 import { buildAttentionJson, decideAttention, type SiteAttention } from '../../report/status/attention.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { addSilentTimer } from '../service/timer-outlook.ts';
+import { identifyRecordedGuests } from '../../model/records/machine-record.ts';
 
 export function addStatusCommand(program: Command, session: CliSession): void {
   program
@@ -100,6 +101,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           saves,
           hasOnlyEndedFailures: newest !== undefined && hasRunFailures(newest) && !hasOpenFailure(problems, newest),
         });
+      session.addGuestIdentities(identifyRecordedGuests(records), state);
       const site = { attention: buildAttentionJson(attention), holds, updates, ...optionalFields };
       if (state === undefined || (isStarting && isRunOver(state)))
         return json ? session.printJson(noRunOutput, { phase: 'none', ...site }) : undefined;

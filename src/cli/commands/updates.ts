@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseCveId } from '../../model/cves/cve-id.ts';
-import type { Inventory } from '../../model/inventory/inventory.ts';
+import { type Inventory, getRowMachine } from '../../model/inventory/inventory.ts';
 import { searchInventoryForCve } from '../../model/inventory/search.ts';
 import { assessInventory, isProblemOfRow, type AssessedRow } from '../../model/inventory/status.ts';
 import { summarizeRows } from '../../model/inventory/machine-summary.ts';
@@ -15,7 +15,7 @@ import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatProblemDetails } from '../../report/updates/problem-details.ts';
 import { formatProblemList } from '../../report/status/problem-list.ts';
-import { hasAcceptableProblem } from '../../model/records/machine-record.ts';
+import { hasAcceptableProblem, getRecordMachine, identifyRecordedGuests } from '../../model/records/machine-record.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { readTimerOutlook } from '../service/timer-outlook.ts';
 import { explainUnknownName, listMeanings, nameStoredMachine } from '../../engine/targets/machine-names.ts';
@@ -86,7 +86,9 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
       const assessment = assessInventory(inventory, nowMs, problems);
       if (cve !== undefined) {
         const search = searchInventoryForCve(assessment.rows, cve);
-        return json ? session.printJson(cveSearchOutput, search) : session.print(formatCveSearch(search, options));
+        return json
+          ? session.printJson(cveSearchOutput, search, identifyRecordedGuests(await actions.readMachineRecords()))
+          : session.print(formatCveSearch(search, options));
       }
       const timer = await readTimerOutlook(actions, nowMs);
       if (csv && inventory.guestListError !== undefined) session.printNotice(`proxroll: ${inventory.guestListError}`);
@@ -104,7 +106,7 @@ async function acceptMachine(name: string | undefined, session: CliSession): Pro
   const actions = await session.connect();
   const candidates = (await actions.readMachineRecords()).filter(hasAcceptableProblem);
   const config = await session.readConfigFile();
-  const named = candidates.map(({ title }) => nameStoredMachine(title, config));
+  const named = candidates.map((record) => nameStoredMachine(getRecordMachine(record), config));
   const [record, ...others] =
     name === undefined ? [] : listMeanings(name, named).flatMap(({ title }) => candidates.find((one) => one.title === title) ?? []);
   if (record === undefined || others.length > 0)
@@ -143,9 +145,7 @@ async function selectMachine(
   const config = await session.readConfigFile();
   const stored = valueOrDefault(all.inventory, undefined);
   const storedRows = stored?.rows ?? [];
-  const machines = [...storedRows.map(({ title }) => title), ...all.problems.map(({ machine }) => machine)].map((title) =>
-    nameStoredMachine(title, config),
-  );
+  const machines = [...storedRows.map(getRowMachine), ...all.problems].map((machine) => nameStoredMachine(machine, config));
   const titles = listMeanings(word, machines).map(({ title }) => title);
   const present = explains || titles.length === 0 ? await actions.explainPatching(word) : undefined;
   if (present?.known === false)

@@ -13,6 +13,7 @@ import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import type { SkippedNodeOrGuestExplanation } from '../../stages/pve/plan/why-not.ts';
 import { requireMachine } from '../options/machine-argument.ts';
+import { identifyClusterGuests } from '../../model/guests/guest-identities.ts';
 
 export function addExplainSkipsCliCommand(program: Command, session: CliSession): void {
   program
@@ -36,7 +37,12 @@ export function addExplainSkipsCliCommand(program: Command, session: CliSession)
       const guest = valueOrDefault(planned.cluster.guests, []).find(({ vmid }) => vmid === machine?.vmid);
       const exclusions = guest === undefined ? [] : listExclusions(guest, config);
       const reasons = [...exclusions, ...obstacles];
-      if (json) return session.printJson(skipReasonsOutput, { reasons: reasons.map((reason) => ({ ...reason, why: String(reason.why) })) });
+      if (json)
+        return session.printJson(
+          skipReasonsOutput,
+          { reasons: reasons.map((reason) => ({ ...reason, why: String(reason.why) })) },
+          identifyClusterGuests(planned.cluster),
+        );
       const goal = word === undefined ? 'a run' : `${word} from being ${guest === undefined ? 'patched' : 'migrated'}`;
       session.print(formatSkipReasons(reasons, goal, session.textOptions()));
       if (exclusions.length > 0 && obstacles.length === 0) session.print(formatSkipReasons([], goal, session.textOptions()));

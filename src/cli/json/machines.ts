@@ -1,23 +1,33 @@
 /** Describes how JSON output names machines, and what became of them. */
-import { parseGuestTitle, type GuestNameParts } from '../../model/guests/guest-title.ts';
 import type { HealthProblem } from '../../model/health/health.ts';
 import { runOutcomes, type NamedMachineOutcome } from '../../model/run/outcome.ts';
 import { list, named, number, object, oneOf, optional, text, type Fields, type JsonType, internalField } from './json-type.ts';
+import type { NamedGuestIdentity } from '../../model/guests/guest-identities.ts';
 
 export const guestKind = oneOf('qemu', 'lxc');
 
-const guest = named(
-  'Guest',
-  'The guest that this object is about. It is missing for anything else.',
-  object<GuestNameParts>({
-    kind: [guestKind, '`qemu` for a VM, `lxc` for a container.'],
-    vmid: [number, 'The VMID.'],
-    name: [optional(text), "The guest's name, if it is known."],
-  }),
-);
+const identityFields: Fields<Omit<NamedGuestIdentity, 'title'>> = {
+  kind: [guestKind, '`qemu` for a VM, `lxc` for a container.'],
+  vmid: [number, 'The VMID.'],
+  name: [optional(text), "The guest's name, if it is known."],
+};
+
+const guest = named('Guest', 'The guest that this object is about. It is missing for anything else.', object(identityFields));
+
+export const guestIdentities = list(object<NamedGuestIdentity>({ title: [text, 'The name in plans and logs.'], ...identityFields }));
 
 /** The name in plans and logs. If it is that of a guest, such as `ct 110 (pihole)`, the field `guest` has its parts. */
-export const machineTitle: JsonType<string> = { ...text, companion: { name: 'guest', toSchema: guest.toSchema, derive: parseGuestTitle } };
+export const machineTitle: JsonType<string> = {
+  ...text,
+  companion: {
+    name: 'guest',
+    toSchema: guest.toSchema,
+    derive: (title, findGuest) => {
+      const { title: _title, ...identity } = findGuest(title) ?? {};
+      return 'vmid' in identity ? identity : undefined;
+    },
+  },
+};
 
 export const machineField = [machineTitle, 'The name in plans and logs, such as `pve2` or `ct 110 (pihole)`.'] as const;
 

@@ -19,6 +19,7 @@ export const dismissalNote = object<DismissalNote>({
 });
 
 export const openProblem = object<MachineProblem>({
+  name: internalField,
   machine: [text, 'The name in plans and logs, or `receiver NAME`.'],
   vmid: [optional(number), 'The VMID, if it is a guest.'],
   kind: [
@@ -40,6 +41,7 @@ export const openProblem = object<MachineProblem>({
 });
 
 const dismissedMachine = object<DismissalResult>({
+  vmid: [optional(number), "A guest's VMID."],
   machine: [text, 'The name in plans and logs.'],
   isChanged: [boolean, 'False if there was nothing to dismiss, or to undo.'],
   isAccepted: [flag, 'True if a doubt about its update has ended.'],

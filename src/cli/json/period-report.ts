@@ -18,6 +18,7 @@ import { coverages } from '../../model/inventory/machine-summary.ts';
 const periodFields = { sinceMs: [number, 'The beginning.'], untilMs: [number, 'The end.'] } as const;
 
 const update = object<MachineUpdate>({
+  vmid: [optional(number), "A guest's VMID."],
   run: [text, "The run's id."],
   atMs: [number, "When the machine's turn ended."],
   machine: [text, 'Its name in that run.'],

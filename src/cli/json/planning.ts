@@ -7,7 +7,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import type { ReleaseAssessment } from '../../stages/pve/release-upgrade/assess.ts';
 import type { ApprovalWithdrawal } from '../withdraw-approval.ts';
 import { findingsField } from './findings.ts';
-import { boolean, list, named, number, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
+import { boolean, list, named, number, object, oneOf, optional, text, texts, type Fields, internalField } from './json-type.ts';
 import { machineTitle } from './machines.ts';
 import { packageChangeFields, queryResult } from './packages.ts';
 import { plan, skippedMachines, targetsField, plannedInterruptions } from './plan.ts';
@@ -41,6 +41,7 @@ export const checkOutput = named(
   'Check',
   'Whether a run, or the upgrade to the next release, can start.',
   object<CheckResult & Partial<ReleaseAssessment> & Pick<Plan, 'targets'> & { readonly canReboot?: boolean }>({
+    identities: internalField,
     ...checkFields,
     targets: targetsField,
     canReboot: [

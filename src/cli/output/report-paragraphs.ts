@@ -6,8 +6,8 @@ import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { toInstructions } from '../../model/text/sentences.ts';
 import { describeResult } from '../../notifications/plain/result.ts';
-import { getShortName } from '../../report/status/problem-text.ts';
 import { describePausedRunWithFailures, isWaiting } from './pause-paragraphs.ts';
+import { getShortName } from '../../model/guests/guest-identities.ts';
 
 /**
  * A report is about one run, which may be long past. It therefore leaves out the problems of other runs, and gives no all-clear.
@@ -30,12 +30,12 @@ export function describeReportedRun(
 
 /** The records, unlike the journal, know whether a saved state still exists. It may outlast its guest's problem. */
 function describeSavedStates({ run }: RunState, records: readonly MachineRecord[]): readonly Paragraph[] {
-  return records.flatMap(({ title, copies = [], isGone }) =>
+  return records.flatMap(({ title, guest, copies = [], isGone }) =>
     copies
       .filter((copy) => copy.run === run && isSavedState(copy) && copy.isMissing !== true && isGone !== true)
       .map(({ advice = [] }): Paragraph => ({
         level: 'minor',
-        headline: `You can get back what was written to ${getShortName(title)} before its rollback`,
+        headline: `You can get back what was written to ${getShortName({ machine: title, name: guest?.name })} before its rollback`,
         advice: toInstructions(advice),
       })),
   );

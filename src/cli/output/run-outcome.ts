@@ -60,7 +60,7 @@ function printRunOutcomeJson(session: CliSession, outcome: RunCommandOutcome): v
   }
   const status = buildRunStatusJson(outcome.state);
   // The outcome of a run that has reached its end says more than `finished`.
-  session.printJson(runStatusOutput, outcome.kind === 'finished' ? status : { ...status, outcome: outcome.kind });
+  session.printJson(runStatusOutput, outcome.kind === 'finished' ? status : { ...status, outcome: outcome.kind }, outcome.state);
 }
 
 function formatRunOutcome(session: CliSession, outcome: RunCommandOutcome): string {

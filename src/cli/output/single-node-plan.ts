@@ -1,13 +1,13 @@
 /** Shows the plan of a drain or a rollback before it starts. */
 import { listAcceptableFindings } from '../../gates/admission/acceptable-findings.ts';
-import type { Plan } from '../../model/plan/plan.ts';
-import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
+import { isBlockingFinding } from '../../model/run/finding.ts';
 import { describeAcceptancesOrThrow } from '../options/acceptances.ts';
 import { Exit } from '../errors/exit-codes.ts';
-import type { CliActions } from '../interfaces.ts';
+import type { CliActions, PlanResult } from '../interfaces.ts';
 import { notStartedOutput } from '../json/status.ts';
 import { formatPlanWithFindings } from './plan-output.ts';
 import type { CliSession } from '../session.ts';
+import { identifyClusterGuests } from '../../model/guests/guest-identities.ts';
 
 /**
  * Prints the plan with its findings, and ends the command if they block it or it is a dry run.
@@ -17,7 +17,7 @@ import type { CliSession } from '../session.ts';
 export async function presentSingleNodePlan(
   session: CliSession,
   actions: CliActions,
-  { plan, findings }: { readonly plan: Plan; readonly findings: readonly Finding[] },
+  { cluster, plan, findings }: PlanResult,
   {
     accept = [],
     dryRun,
@@ -25,6 +25,7 @@ export async function presentSingleNodePlan(
   }: { readonly accept: readonly string[] | undefined; readonly dryRun: true | undefined; readonly json: true | undefined },
 ): Promise<'may-start' | 'ended'> {
   const text = formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns(''));
+  session.addGuestIdentities(identifyClusterGuests(cluster), plan);
   if (json) session.printNotice(text);
   else session.print(text);
   if (findings.some(isBlockingFinding)) {

@@ -113,7 +113,7 @@ async function printFollowResult(
       return Exit.ok;
     case 'interrupted':
       if (json && last === undefined) session.printJson(noRunOutput, { phase: 'none' });
-      if (json && last !== undefined) session.printJson(runStatusOutput, buildRunStatusJson(last));
+      if (json && last !== undefined) session.printJson(runStatusOutput, buildRunStatusJson(last), last);
       session.printNotice(
         last !== undefined && isLocalNodeRebooting(last)
           ? `\n${formatLocalRebootNotice(last)}`
@@ -128,7 +128,7 @@ async function printFollowResult(
 async function printRunEnd(session: CliSession, actions: CliActions, state: RunState, json: boolean): Promise<ExitCode> {
   const isRebootingLocally = state.phase === 'running' && isLocalNodeRebooting(state);
   const shown = markIfInterrupted(state, isRebootingLocally);
-  if (json) session.printJson(runStatusOutput, buildRunStatusJson(shown));
+  if (json) session.printJson(runStatusOutput, buildRunStatusJson(shown), shown);
   else if (!isRebootingLocally) session.print(`\n${await readRunResult(session, actions, shown)}`);
   if (state.phase === 'abandoned' && state.pausedRuns !== undefined)
     session.printNotice(`This has not ended run ${state.pausedRuns.join(', ')}, which had paused before; see: proxroll status`);

@@ -177,7 +177,9 @@ function findAptErrors(lines: readonly string[]): readonly string[] {
   // apt also prints "is not signed" when another error prevented the signature check, so that other error is preferred.
   const primary = informative.filter((line) => !/is not signed\.$/.test(line));
   const unverified = lines.filter((line) => /^(W|E): GPG error: /.test(line));
-  const causes = [...new Set([...refused, ...primary, ...unverified])];
+  // apt repeats a failed download for each repository and file.
+  const [, ...repeated] = primary.filter((line) => /^(E|Error): Failed to fetch /.test(line));
+  const causes = [...new Set([...refused, ...primary, ...unverified])].filter((line) => !repeated.includes(line));
   if (causes.length > 0) return causes;
   if (informative.length > 0) return informative;
   const others = findErrorLines(lines);

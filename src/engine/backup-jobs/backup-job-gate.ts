@@ -15,6 +15,7 @@ import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';
 import { getTimeLeftMs } from '../time-budget/time-left.ts';
 import type { Config } from '../../config/schema.ts';
+import { toMachineRef, type MachineRef } from '../../model/guests/guest-identities.ts';
 
 interface BackupJobState {
   jobs: readonly TrackedBackupJob[];
@@ -68,7 +69,7 @@ export async function findBackupObstacle(
   context: RunContext,
   maxTaskAgeMs = 0,
 ): Promise<BackupObstacle | undefined> {
-  if (isInterruptionAccepted(machine, 'backup-jobs', context.state())) return undefined;
+  if (isInterruptionAccepted(toMachineRef(machine, context.state()), 'backup-jobs', context.state())) return undefined;
   const mayMeetJobs = context.getClusterState().mayHaveBackupJobs === true && scope.guests.length + scope.storages.length > 0;
   const jobs = mayMeetJobs ? await readTrackedJobs(context) : knownValue([]);
   if (!jobs.known) return { kind: 'unknown', why: jobs.why };
@@ -126,7 +127,7 @@ export function getBackupWaitLimitMs(obstacle: BackupObstacle, { estimateMs }: P
 }
 
 /** Says why a machine's work is postponed. The headline completes "because". */
-export function describeLastingBackup(machine: string, obstacle: BackupObstacle): PauseReasonTemplate {
+export function describeLastingBackup(machine: MachineRef, obstacle: BackupObstacle): PauseReasonTemplate {
   const remedy = obstacle.kind === 'unknown' ? 'fix that' : `if that happens every time, ${moveScheduleAdvice}`;
   return {
     headline: obstacle.kind === 'unknown' ? 'the backup jobs cannot be read' : 'a backup lasts longer than the run can wait',

@@ -18,6 +18,7 @@ import type { Timekeeper } from '../journal/timekeeper.ts';
 import { readTimeline } from '../journal/timeline.ts';
 import { withShutdownFallbacks } from '../../gates/drain/shutdown-fallback.ts';
 import { limitRuntime } from './node-limits.ts';
+import { type GuestLookup, createGuestLookup, identifyClusterGuests } from '../../model/guests/guest-identities.ts';
 
 /** Everything that step handlers need to execute a run. Each process that executes the run creates one instance. */
 export interface RunContext extends ControlRequestReader {
@@ -82,11 +83,13 @@ export function createRunContext(
   let discoveredAtMs = clock.elapsed() - measureAge(timekeeper.readTimeline(), initialState.takenAtMs).ms;
   let prefetched: { readonly beganMs: number; readonly discovery: Promise<ClusterState> } | undefined;
   const bootIds = new Map<string, string>();
-  const noteNodes = (cluster: ClusterState): void => {
+  let findGuest: GuestLookup;
+  const noteMachines = (cluster: ClusterState): void => {
+    findGuest = createGuestLookup(identifyClusterGuests(cluster));
     hosts.updateNodes(cluster);
     for (const { name, host } of cluster.nodes) if (host.answered && host.facts.bootId.known) bootIds.set(name, host.facts.bootId.value);
   };
-  noteNodes(initialState);
+  noteMachines(initialState);
   return {
     get runtime() {
       return limitRuntime(runtime, journal.state.nodeLimits);
@@ -99,7 +102,7 @@ export function createRunContext(
     timekeeper,
     record: async (event) => {
       if (!confirmingEvents.includes(event.type)) prefetched = undefined;
-      await journal.record(redactRunEvent(event, runtime.redact));
+      await journal.record(redactRunEvent(event, runtime.redact), findGuest);
       if (indicatesGuestMove(event, journal.state)) discoveredAtMs = Number.NEGATIVE_INFINITY;
     },
     readControlRequest: async () => {
@@ -115,7 +118,7 @@ export function createRunContext(
       const next = withPlannedChoices(await discovery);
       current = { ...next, guests: mapQueryResult(next.guests, (guests) => withPeakMemoryUsage(guests, current.guests)) };
       discoveredAtMs = beganMs;
-      noteNodes(current);
+      noteMachines(current);
       return current;
     },
     getLastBootId: (node) => bootIds.get(node) ?? getNodeBootId(current, node),

@@ -12,10 +12,12 @@ export async function expireMachineFiles(store: StateStore, previous: Inventory,
   if (previous.guestListError !== undefined || current.guestListError !== undefined) return;
   const rows = [...previous.rows, ...current.rows];
   const kept = new Set(rows.map(({ title }) => getMachineFileName(title)));
-  const unreadVmids = new Set(rows.flatMap(({ vmid, readError }) => (readError === undefined ? [] : (vmid ?? []))));
+  const unread = rows.flatMap(({ vmid, readError }) =>
+    readError === undefined || vmid === undefined ? [] : [`ct-${vmid}-`, `vm-${vmid}-`],
+  );
   for (const folder of [trackedFixesFolder, changelogCacheFolder])
     for (const name of await store.list(folder)) {
-      const isNeeded = kept.has(name) || unreadVmids.has(Number(/^(?:ct|vm)-(\d+)-/.exec(name)?.[1]));
+      const isNeeded = kept.has(name) || unread.some((prefix) => name.startsWith(prefix));
       if (!isNeeded && name.endsWith('.json')) await store.remove(`${folder}/${name}`);
     }
 }

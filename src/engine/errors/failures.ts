@@ -57,13 +57,13 @@ export async function runOrReturnSkipReason<T>(
   machine: string,
   runtime: Pick<Runtime, 'onBug'>,
   work: () => T | Promise<T>,
-): Promise<T | Required<Pick<SkipReason, 'why' | 'remedy'>>> {
+): Promise<T | Required<Pick<SkipReason, 'blocker' | 'why' | 'remedy'>>> {
   try {
     return await work();
   } catch (error) {
     if (affectsWholeRun(error)) throw error;
     const { headline, evidence, advice } = error instanceof PauseError ? error.reason : describeError(machine, error, runtime);
-    return { why: `${headline}: ${evidence}`, remedy: advice };
+    return { blocker: 'unreadable', why: `${headline}: ${evidence}`, remedy: advice };
   }
 }
 

@@ -4,13 +4,13 @@ import { dismissalRecordSchema, dismissalSchema, type Dismissal, type DismissalR
 import type { StateStore } from '../../ports/store.ts';
 import { readJsonFile } from '../state-files/json-file.ts';
 
-const path = 'inventory/dismissals.json';
+export const dismissalsPath = 'inventory/dismissals.json';
 const fileSchema = z.object({ dismissals: z.array(dismissalSchema).readonly(), ended: z.array(dismissalRecordSchema).readonly() });
 const maxEnded = 500;
 
 /** A damaged file dismisses nothing. */
 async function readFile(store: StateStore): Promise<z.infer<typeof fileSchema>> {
-  return (await readJsonFile(store, path, fileSchema)) ?? { dismissals: [], ended: [] };
+  return (await readJsonFile(store, dismissalsPath, fileSchema)) ?? { dismissals: [], ended: [] };
 }
 
 /** Readers need no clock, because the hourly check ends what has expired. */
@@ -32,5 +32,5 @@ export async function writeDismissals(store: StateStore, dismissals: readonly Di
   const ended = before.dismissals
     .filter((dismissal) => !kept.has(getKey(dismissal)))
     .map(({ machine, vmid, summary, note }) => ({ machine, vmid, summary, note, endedAtMs: nowMs }));
-  await store.write(path, `${JSON.stringify({ dismissals, ended: [...before.ended, ...ended].slice(-maxEnded) })}\n`);
+  await store.write(dismissalsPath, `${JSON.stringify({ dismissals, ended: [...before.ended, ...ended].slice(-maxEnded) })}\n`);
 }

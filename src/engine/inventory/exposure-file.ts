@@ -9,6 +9,7 @@ export const exposurePath = 'inventory/exposure.json';
 const verdictSchema = z.object({
   machine: z.string(),
   vmid: z.number().optional(),
+  name: z.string().optional(),
   level: z.enum(exposureLevels),
   cause: z.enum(exposureCauses),
   causeDetails: z.array(z.string()).readonly().optional(),

@@ -12,6 +12,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { Timekeeper } from './timekeeper.ts';
 import { JournalUpgrade } from '../../upgrade/journals/events.ts';
 import { addCommandRanges, restoreCommands } from '../../model/text/command-ranges.ts';
+import { type GuestIdentities, identifyNamedGuests, createGuestLookup, type GuestLookup } from '../../model/guests/guest-identities.ts';
 
 /**
  * Increase this whenever a release adds a field or an event, because an earlier one would resume the run without obeying it. Later versions
@@ -48,8 +49,12 @@ export class Journal {
    *
    * @throws DiskFullError
    */
-  static async begin(store: StateStore, clock: Clock, began: RunEvent & { type: 'run.began' }): Promise<Journal> {
-    const { line } = serializeEntry({ v: 1, seq: 0, at: clock.now(), event: began, ...omitUndefined({ clock: clock.uptime?.() }) }, '');
+  static async begin(store: StateStore, clock: Clock, began: RunEvent & { type: 'run.began' }, guests?: GuestIdentities): Promise<Journal> {
+    const identities = identifyNamedGuests(began, createGuestLookup(began.plan, guests));
+    const { line } = serializeEntry(
+      { v: 1, seq: 0, at: clock.now(), event: began, ...identities, ...omitUndefined({ clock: clock.uptime?.() }) },
+      '',
+    );
     await store.append(getJournalPath(began.run), line);
     return new Journal(store, clock, parseJournal(began.run, line));
   }
@@ -80,18 +85,28 @@ export class Journal {
   /**
    * Appends an event, and resolves once it is on disk.
    *
+   * @param findGuest - Identifies the guests that the run has not named yet.
    * @throws DiskFullError if it could not be written. The caller must then not make the change that the event describes.
    */
-  record(event: RunEvent): Promise<void> {
+  record(event: RunEvent, findGuest?: GuestLookup): Promise<void> {
     // Writes are serialized, because several machines record at once and each line needs the hash of the previous one.
-    const written = this.#last.then(() => this.#write(event));
+    const written = this.#last.then(() => this.#write(event, findGuest));
     this.#last = written.catch(() => undefined);
     return written;
   }
 
-  async #write(event: RunEvent): Promise<void> {
+  async #write(event: RunEvent, findGuest: GuestLookup | undefined): Promise<void> {
+    const findKnown = createGuestLookup(this.#state, 'plan' in event ? event.plan : undefined);
+    const identities = identifyNamedGuests(event, (title) => findKnown(title) ?? findGuest?.(title));
     const reading = this.timekeeper.read();
-    const entry: JournalEntry = { v: 1, seq: this.#seq, at: reading.atMs, event, ...omitUndefined({ clock: reading.stamp }) };
+    const entry: JournalEntry = {
+      v: 1,
+      seq: this.#seq,
+      at: reading.atMs,
+      event,
+      ...identities,
+      ...omitUndefined({ clock: reading.stamp }),
+    };
     const next = applyJournalEntry(this.#state, entry);
     const { line, hash } = serializeEntry(entry, this.#hash);
     await this.store.append(getJournalPath(this.#state.run), line);
@@ -129,7 +144,7 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     try {
       const { version, entry: stored } = parseLine(index, line, lastHash);
       const entry =
-        version === journalVersion ? stored : { ...stored, event: upgrade.convert(stored.event, version, line, state?.warnings ?? []) };
+        version === journalVersion ? stored : { ...stored, ...upgrade.convert(stored.event, version, line, state?.warnings ?? []) };
       state = reduce(entry);
       entries.push(entry);
     } catch (error) {
@@ -202,11 +217,14 @@ function parseLine(index: number, line: string, before: string): { readonly vers
   if (entry.seq !== index || entry.before !== before)
     throw new DamagedLineError('does not follow the line before it, so entries were lost, reordered or edited');
   if (typeof entry.at !== 'number' || typeof entry.event !== 'object') throw new DamagedLineError('has no event');
-  return { version, entry: { v: 1, seq: index, at: entry.at, event: entry.event, ...omitUndefined({ clock: entry.clock }) } };
+  return {
+    version,
+    entry: { v: 1, seq: index, at: entry.at, event: entry.event, ...omitUndefined({ identities: entry.identities, clock: entry.clock }) },
+  };
 }
 
-function serializeEntry({ seq, at, event, clock }: JournalEntry, before: string): { line: string; hash: string } {
-  const line = JSON.stringify(addCommandRanges({ v: journalVersion, seq, at, before, event, clock }));
+function serializeEntry({ seq, at, event, identities, clock }: JournalEntry, before: string): { line: string; hash: string } {
+  const line = JSON.stringify(addCommandRanges({ v: journalVersion, seq, at, before, event, identities, clock }));
   return { line: `${line}\n`, hash: hashLine(line) };
 }
 

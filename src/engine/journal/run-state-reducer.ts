@@ -28,6 +28,7 @@ import { addClockReading } from '../../model/time/clock-changes.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
 import { toNoteFields, listCauses, toRemark } from '../../model/run/cause.ts';
 import { parseWaveName } from './turn-waves.ts';
+import { findGuestIdentity } from '../../model/guests/guest-identities.ts';
 
 type RunningStep = Extract<StepState, { status: 'in-flight' }>;
 
@@ -78,7 +79,9 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
     nodesDone: [...(before?.nodesDone ?? [])],
   };
   let state: (RunState & MutableCollections) | undefined = before && { ...before, ...collections };
-  return ({ event, at, seq, clock }) => {
+  return ({ event, at, seq, clock, identities = [] }) => {
+    const added = identities.filter(({ title }) => findGuestIdentity(title, state) === undefined);
+    const known = added.length === 0 ? {} : { identities: [...(state?.identities ?? []), ...added] };
     const earlierPeriods = state?.clockPeriods ?? [];
     const clockPeriods = clock === undefined ? earlierPeriods : addClockReading(earlierPeriods, { atMs: at, stamp: clock });
     if (event.type === 'run.began') {
@@ -87,6 +90,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
       return (state = {
         ...began,
         ...collections,
+        ...known,
         findings,
         beganAtMs: at,
         lastAtMs: at,
@@ -105,7 +109,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
       });
     }
     if (state === undefined) throw new Error(`journal entry ${seq}: an event is recorded before the start of the run`);
-    return (state = { ...state, lastAtMs: at, clockPeriods, ...reduceEvent(state, event, at) });
+    return (state = { ...state, ...known, lastAtMs: at, clockPeriods, ...reduceEvent(state, event, at) });
   };
 }
 

@@ -17,12 +17,13 @@ import type { PauseCode, Postponement } from '../../model/run/pause.ts';
 import type { GuestIdentity } from '../../model/guests/guest.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
+import type { GuestIdentities } from '../../model/guests/guest-identities.ts';
 
 /**
  * The state of a run, as computed from its journal. `node` and `bootId` identify the node and boot on which the run was last started or
  * resumed.
  */
-export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'> {
+export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>, GuestIdentities {
   readonly beganAtMs: number;
   readonly lastAtMs: number;
   /** The clock readings of the journal, for reports. */

@@ -27,6 +27,7 @@ import { isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import { readRecordBeforeRun } from '../records/record-store.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import { rich } from '../../model/text/rich-text.ts';
+import { toMachineRef } from '../../model/guests/guest-identities.ts';
 
 const staleLockWaitMs = 5 * 60_000;
 
@@ -117,7 +118,10 @@ export function waitForAnyUnlock(
 export function describeLastingLock({ turn, guest, lock, isInBackupJob, awaitedBackup }: LockedGuest, context: RunContext): Cause {
   if (awaitedBackup !== undefined) {
     const retry = formatMachineRetryCommand(turn.machine, context.state());
-    const { headline, evidence, advice } = toPauseReason(describeLastingBackup(turn.machine, awaitedBackup), retry);
+    const { headline, evidence, advice } = toPauseReason(
+      describeLastingBackup(toMachineRef(turn.machine, context.state()), awaitedBackup),
+      retry,
+    );
     return { code: 'guest.locked', headline, evidence, advice };
   }
   if (isInBackupJob)

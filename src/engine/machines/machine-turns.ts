@@ -123,6 +123,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   const retry = cmd`proxroll ${formatCommandWithScope('run', context.state())}`;
   const why: Cause = {
     code: 'turn.skipped',
+    blocker: 'other-failures',
     headline: `too many machines have failed: ${listCounted().join(', ')}`,
     advice: rich`fix them, then: ${retry}`,
   };
@@ -216,7 +217,7 @@ async function mayBegin({ machine }: MachinePlan, areOthersRunning: boolean, con
 async function findSkipReason(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<Cause | undefined> {
   const skipReason = await runOrReturnSkipReason(machinePlan.machine, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
   if (skipReason === undefined || !('why' in skipReason)) return skipReason;
-  return { code: 'turn.skipped', headline: skipReason.why, ...omitUndefined({ advice: skipReason.remedy }) };
+  return { code: 'turn.skipped', blocker: skipReason.blocker, headline: skipReason.why, ...omitUndefined({ advice: skipReason.remedy }) };
 }
 
 function pickNextMachine(

@@ -22,6 +22,7 @@ export function findSuspectUpdateCause(turn: MachinePlan, records: readonly Mach
   const advice = rich`to install its other updates before the next run: ${formatMachineRetryCommand(turn.machine, state)}`;
   return {
     code: 'turn.skipped',
+    blocker: 'withheld',
     headline: `it has no automatic rollback, and ${describeSuspectUpdates(suspects).join(', and ')}`,
     ...(listTurnUpdates(turn).length === suspects.length ? {} : { advice }),
   };

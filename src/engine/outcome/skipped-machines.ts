@@ -13,7 +13,9 @@ export function listSkippedMachines(state: RunState): readonly SkippedMachine[] 
     )
       return { subject: skipped.subject, why: 'it was stopped when the run was planned', isExpected: true };
     const node = findNodeAwaitedForRestart(skipped, state);
-    return node === undefined ? skipped : { subject: skipped.subject, why: `a restart is due, which it gets when ${node} is patched` };
+    return node === undefined
+      ? skipped
+      : { subject: skipped.subject, blocker: 'restart', why: `a restart is due, which it gets when ${node} is patched` };
   });
 }
 

@@ -13,12 +13,12 @@ import { getRunOutcome, hasTurnFailed } from './outcome.ts';
 import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
 import { listSkippedMachines } from './skipped-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { formatCause, type Cause } from '../../model/run/cause.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { listProblemCauses } from '../../model/health/health.ts';
 import { findWave } from '../journal/turn-waves.ts';
 import { joinText } from '../../model/text/rich-text.ts';
+import { findGuestIdentity } from '../../model/guests/guest-identities.ts';
 
 export interface UnpatchedCauses extends Omit<UnpatchedMachine, 'why'> {
   readonly causes: readonly Cause[];
@@ -60,8 +60,11 @@ export function listUnpatchedCauses(state: RunState): readonly UnpatchedCauses[]
 }
 
 /** One reserved guest does not make a schedule stale that keeps the others up to date. */
-function isHeldUpByReservation(subject: string, { plan, nodesDone }: RunState): boolean {
-  return parseGuestTitle(subject) === undefined || (nodesDone.length === 0 && plan?.skippedMachines.some(isSkippedAsUpToDate) !== true);
+function isHeldUpByReservation(subject: string, { plan, nodesDone, identities }: RunState): boolean {
+  return (
+    findGuestIdentity(subject, { identities }) === undefined ||
+    (nodesDone.length === 0 && plan?.skippedMachines.some(isSkippedAsUpToDate) !== true)
+  );
 }
 
 /** An `update` command that declines counts even if packages were installed, because no update status shows the outdated application. */
@@ -84,7 +87,14 @@ function listLostSecurityUpdates({ plan, schedule }: RunState): readonly Unpatch
     const lost = listUnavailableUpdates({ withheld }).filter(isSecurityUpdate);
     return lost.length === 0
       ? []
-      : [{ subject, causes: listSkipCauses({ why: describeLostSecurityUpdates(lost) }), remedy, preventsSuccess: true }];
+      : [
+          {
+            subject,
+            causes: listSkipCauses({ blocker: 'withheld', why: describeLostSecurityUpdates(lost) }),
+            remedy,
+            preventsSuccess: true,
+          },
+        ];
   });
 }
 

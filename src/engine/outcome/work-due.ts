@@ -9,10 +9,10 @@ import {
   listUnpatchedMachines,
 } from './unpatched-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { isSkippedAsUpToDate, listPlannedMachines } from '../../model/plan/plan.ts';
 import { hasTurnFailed, wasTurnSkipped } from './outcome.ts';
 import { listSkippedMachines } from './skipped-machines.ts';
+import { findGuestIdentity } from '../../model/guests/guest-identities.ts';
 
 /** Returns true if the run has ended short of its work, for a cause that may pass. */
 export function leavesWorkDue(state: RunState): boolean {
@@ -23,7 +23,11 @@ export function leavesWorkDue(state: RunState): boolean {
 export function findEarliestRetryMs(state: RunState): number {
   if (state.phase !== 'finished')
     return state.phase === 'abandoned' && state.postponed !== undefined && !hasDisruptedInVain(state) ? 0 : Infinity;
-  if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
+  if (
+    state.plan?.skippedMachines.some(
+      ({ subject, isReserved }) => isReserved === true && findGuestIdentity(subject, state) === undefined,
+    ) === true
+  )
     return 0;
   if (state.plan?.skippedMachines.some(({ hasApprovedWork }) => hasApprovedWork) === true) return 0;
   if (hasEveryRefreshFailed(state) || state.nodesDone.some(({ machine }) => hasDownloadFailed(machine, state))) return 0;

@@ -9,6 +9,7 @@ import { describePausedRun } from './holding-run.ts';
 import { hasWave } from '../journal/turn-waves.ts';
 import { findInterventionNode, readStoredPurpose } from '../../model/run/purpose.ts';
 import type { RunConfig } from '../../config/run-config.ts';
+import { toMachineRef } from '../../model/guests/guest-identities.ts';
 
 /** Returns `undefined` unless the run is paused. Any other unfinished run must continue before another one does anything. */
 export function findReservation(state: RunState): Reservation | undefined {
@@ -24,8 +25,8 @@ export function findReservation(state: RunState): Reservation | undefined {
     changedNodes: listChangedNodes(state),
     unverifiedNodes: listUnverifiedNodes(state),
     openTurns: (plan?.machines ?? [])
-      .map(({ machine }) => machine)
-      .filter((title) => hasWave({ waves }, 'turn', title) && nodesDone.every(({ machine }) => machine !== title)),
+      .filter(({ machine }) => hasWave({ waves }, 'turn', machine) && nodesDone.every((done) => done.machine !== machine))
+      .map(({ machine }) => toMachineRef(machine, state)),
     movingVmids: listActiveGuestMoves(state).map(({ vmid }) => vmid),
     temporaryChanges: state.temporaryChanges,
   });

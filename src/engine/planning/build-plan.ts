@@ -14,8 +14,9 @@ import { findAffectedBackupJobs } from '../backup-jobs/backup-jobs.ts';
 import { queryAllNonNodeStages } from './query-stages.ts';
 import { listSkipCauses, toSkipFields } from '../../model/plan/skip-causes.ts';
 import { getPurpose } from '../../model/run/run-spec.ts';
-import { findInterventionNode } from '../../model/run/purpose.ts';
+import { findInterventionNode, identifyRunGuests } from '../../model/run/purpose.ts';
 import { cmd } from '../../model/text/rich-text.ts';
+import { identifyNamedGuests, createGuestLookup } from '../../model/guests/guest-identities.ts';
 
 /**
  * Plans a run over all stages from the current state.
@@ -47,7 +48,7 @@ export async function buildFullPlan(
   const full = limitPlanToApproval(pending, runtime);
   const hooks = listPlannedHooks(full, cluster, runtime);
   const [ended, jobs] = await Promise.all([findEndedWorkloads(full, cluster, runtime), findAffectedBackupJobs(full, cluster, runtime)]);
-  return {
+  const complete = {
     ...full,
     ...omitUndefined({
       endedByRestart: ended.length === 0 ? undefined : ended,
@@ -56,6 +57,7 @@ export async function buildFullPlan(
       schedule: runtime.config.spec?.schedule,
     }),
   };
+  return { ...complete, ...identifyNamedGuests(complete, createGuestLookup(identifyRunGuests(cluster, getPurpose(config)))) };
 }
 
 /**

@@ -1,5 +1,4 @@
 /** Adds a run to the records of the machines. Journals of every release pass through here. */
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { type MachineRecord, findDamagingTurn } from '../../model/records/machine-record.ts';
 import { listOpenProblems, omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
@@ -24,6 +23,8 @@ import { addTakenBackWork, forgetUndoneRuns } from './requested-rollback.ts';
 import { updateUnfinishedRollback } from './unfinished-rollback.ts';
 import { isMadeUpName } from '../../model/records/guest-fingerprint.ts';
 import { listPlannedMachines } from '../../model/plan/plan.ts';
+import { formatHookRecordTitle } from '../../model/hooks/hook.ts';
+import { createGuestLookup, type GuestLookup } from '../../model/guests/guest-identities.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
@@ -108,23 +109,28 @@ function addMachinesOfRun(records: readonly MachineRecord[], state: RunState): r
     ...[...listGuestsLeftStopped(state), ...listGuestsLeftWithoutAutostart(state)].map(({ title }) => title),
   ]);
   const uids = new Map(plan?.machines?.map(({ machine, steps }) => [machine, steps[0]?.guestUid]));
-  return addMachines(records, [...titles], uids);
+  const hooks = state.hooks.map(({ hook }) => formatHookRecordTitle(hook));
+  return addMachines(records, [...titles], createGuestLookup(state), uids).map((record) =>
+    hooks.includes(record.title) ? { ...record, isHook: true } : record,
+  );
 }
 
 export function addMachines(
   records: readonly MachineRecord[],
   titles: readonly string[],
+  findGuest: GuestLookup,
   uids?: ReadonlyMap<string, string | undefined>,
 ): readonly MachineRecord[] {
   const guests = titles.flatMap((title) => {
-    const guest = parseGuestTitle(title);
-    if (guest === undefined) return [];
+    const identity = findGuest(title);
+    if (identity === undefined) return [];
+    const { title: _title, ...guest } = identity;
     // A made-up name says nothing about which guest has this VMID.
     const isNameless = isMadeUpName(guest) && records.some((record) => record.guest?.vmid === guest.vmid && record.isGone !== true);
     return isNameless ? [] : { ...guest, ...omitUndefined({ uid: uids?.get(title) }) };
   });
   const known = new Set(records.map(({ title }) => title));
-  const others = titles.filter((title) => !known.has(title) && parseGuestTitle(title) === undefined);
+  const others = titles.filter((title) => !known.has(title) && findGuest(title) === undefined);
   return [...matchRecordsToGuests(records, guests), ...others.map((title) => ({ title }))];
 }
 

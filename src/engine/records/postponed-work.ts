@@ -15,6 +15,8 @@ export function addPostponedWork(record: MachineRecord, state: RunState): Machin
   const advice = [{ text: 'wait for the timer, or catch up now', command: `proxroll run${formatScheduleOption(schedule)} --now` }];
   return {
     ...record,
-    unfinished: [{ code: 'turn.skipped', cause, advice, sinceMs, run, schedule, copies: [], work: 'packages', result: 'skipped' }],
+    unfinished: [
+      { code: 'turn.skipped', blocker: 'time', cause, advice, sinceMs, run, schedule, copies: [], work: 'packages', result: 'skipped' },
+    ],
   };
 }

@@ -132,7 +132,7 @@ function findWaitForOtherMachines(record: MachineRecord, state: RunState): Pick<
   if (withheld === undefined || (!wasSkipped && !withheld.some(isSecurityUpdate))) return undefined;
   const hasFailed = withheld.some(({ cause }) => cause === 'failed-elsewhere');
   return {
-    causes: listLeftOutUpdates({ withheld }).flatMap((why) => listSkipCauses({ why })),
+    causes: listLeftOutUpdates({ withheld }).flatMap((why) => listSkipCauses({ blocker: 'withheld', why })),
     remedy: withholdingTexts[hasFailed ? 'failed-elsewhere' : 'rolled-back-elsewhere'].describeRemedy(undefined),
   };
 }

@@ -4,6 +4,7 @@ import type { Fault } from '../../model/records/turn-facts.ts';
 import { toAdviceSteps, type AdviceStep } from '../../model/text/advice-steps.ts';
 import { formatCauseWithoutAdvice, type Cause } from '../../model/run/cause.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 
 /**
  * A note about a copy is stored with that copy, so that it ends with it. The first note is always the cause.
@@ -15,7 +16,7 @@ export function divideNotes(
   fallbackAdvice: RichText,
   copies: readonly GuestCopy[] = [],
   checked: readonly CopyCheck[] = [],
-): Pick<Fault, 'code' | 'cause' | 'advice'> & { readonly copies: readonly GuestCopy[] } {
+): Pick<Fault, 'code' | 'blocker' | 'cause' | 'advice'> & { readonly copies: readonly GuestCopy[] } {
   const known = [...copies, ...checked].flatMap(({ name }) => name ?? []);
   const ofCopies = notes.slice(1).filter(({ copy }) => copy !== undefined && known.includes(copy));
   const own = notes.filter((note) => !ofCopies.includes(note));
@@ -24,6 +25,7 @@ export function divideNotes(
   const later = own.slice(causeCount);
   return {
     code: own[0]?.code,
+    ...omitUndefined({ blocker: own[0]?.blocker }),
     cause: joinClauses([...own.slice(0, causeCount), ...later.filter((note) => !isOption(note))].map(formatCauseWithoutAdvice)),
     advice: later.reduce(
       (steps, note) => (isOption(note) ? appendNote(steps, note) : [...steps, ...listLaterSteps(note)]),

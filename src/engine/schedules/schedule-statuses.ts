@@ -25,7 +25,6 @@ import { noScheduleFinding } from './missed-starts.ts';
 import { listRetries, readCompletedMachines } from './retries.ts';
 import type { ScheduleEnvironment } from './timer-state.ts';
 import { findMachineRecord, listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { isSkippedAsUpToDate, listPlannedMachines } from '../../model/plan/plan.ts';
 import { listDueMachines } from '../outcome/work-due.ts';
 import { readMachineRecords } from '../records/record-store.ts';
@@ -34,6 +33,7 @@ import { isTimerWithoutSchedule } from './update-queue.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
 import { readScheduleHolds } from './schedule-holds.ts';
 import type { ScheduleHold } from '../../model/holds-and-freezes/schedule-hold.ts';
+import { findGuestIdentity } from '../../model/guests/guest-identities.ts';
 
 /** A schedule becomes stale this long after the start at which it should have succeeded again. For a weekly one, that makes 8 days. */
 const staleGraceMs = 86_400_000;
@@ -193,7 +193,7 @@ function hasProblemEnded(title: string, state: RunState, records: readonly Machi
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => subject === title && isReserved === true) === true) return false;
   const record = findMachineRecord(records, title);
   // A deleted guest loses its record.
-  if (record === undefined && parseGuestTitle(title) !== undefined) return true;
+  if (record === undefined && findGuestIdentity(title, state) !== undefined) return true;
   // Damage that only the final check has found leaves no unfinished work.
   const unfinished = record && (record.unfinished ?? (isUnhealthyAtEnd(title, state) ? [] : undefined));
   return unfinished?.length === 0 && listUnpassedTurns(record).length === 0;

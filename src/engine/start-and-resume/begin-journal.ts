@@ -9,11 +9,17 @@ import type { RunEventListener } from '../context/run-context.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { moveRunToEnd } from '../stored-runs/run-order.ts';
 import { markAsPassed } from './other-runs.ts';
+import type { GuestIdentities } from '../../model/guests/guest-identities.ts';
 
 type RunBeginning = Omit<RunEventPayload<'run.began'>, 'type' | 'counter' | 'version' | 'protectedGuests'>;
 
 /** From then on, the run resumes after a crash. */
-export async function beginJournal(runtime: Runtime, beginning: RunBeginning, onEvent: RunEventListener): Promise<Journal> {
+export async function beginJournal(
+  runtime: Runtime,
+  beginning: RunBeginning,
+  onEvent: RunEventListener,
+  guests?: GuestIdentities,
+): Promise<Journal> {
   const { store, clock } = runtime.ports;
   const paused = await listUnfinishedRuns(store);
   for (const state of [...paused].reverse()) {
@@ -30,7 +36,7 @@ export async function beginJournal(runtime: Runtime, beginning: RunBeginning, on
     ...(protectedGuests.length === 0 ? {} : { protectedGuests }),
     ...(paused.length === 0 ? {} : { pausedRuns: paused.map(({ run }) => run) }),
   };
-  const journal = await Journal.begin(store, clock, began);
+  const journal = await Journal.begin(store, clock, began, guests);
   journal.listen(onEvent);
   onEvent({ v: 1, seq: 0, at: clock.now(), event: began }, journal.state);
   await writeResumeMarker(store, began.run);

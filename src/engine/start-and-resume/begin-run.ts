@@ -23,7 +23,7 @@ import { pruneRuns } from '../records/prune-runs.ts';
 import { toNodeLimitEvent } from '../context/node-limits.ts';
 import { redactRunEvent } from '../../model/run/redact-event.ts';
 import { getRunSpec } from '../../model/run/run-spec.ts';
-import { toStoredPurpose } from '../../model/run/purpose.ts';
+import { toStoredPurpose, identifyRunGuests } from '../../model/run/purpose.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const briefLockWait = { timeoutMs: 60_000, onLongWait: () => Promise.resolve() };
@@ -65,7 +65,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
       findings,
       settings: listRunSettings(runtime),
     };
-    const journal = await beginJournal(runtime, began, options.onEvent);
+    const journal = await beginJournal(runtime, began, options.onEvent, identifyRunGuests(initialState, purpose));
     for (const limit of decision.limits) await journal.record(redactRunEvent(toNodeLimitEvent(limit), runtime.redact));
     await clearLastStartAttemptForRun(store, journal.state);
     await pruneRuns(runtime.ports, initialState, {

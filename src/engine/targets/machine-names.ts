@@ -2,7 +2,6 @@
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { Config } from '../../config/schema.ts';
 import { findGuestName, parseGuestSelector, type SelectableGuest } from '../../model/guest-selectors/selector.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { formatGuestTitle } from '../../model/guests/guest.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
@@ -12,6 +11,7 @@ import { formatList } from '../../model/text/format.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { MachineRef } from '../../model/guests/guest-identities.ts';
 
 export interface NamedMachine {
   readonly kind: 'node' | 'guest' | 'machine';
@@ -69,12 +69,11 @@ export function listDiscoveredMachines(config: MachinesConfig, { nodes, guests }
   );
 }
 
-/** Describes a machine of which a stored file has only the title. */
-export function nameStoredMachine(title: string, config: MachinesConfig): NamedMachine {
-  const guest = parseGuestTitle(title);
+/** Describes a machine that a stored file names. */
+export function nameStoredMachine({ machine: title, vmid, name = '' }: MachineRef, config: MachinesConfig): NamedMachine {
   const isNode = /^[a-z0-9-]+$/i.test(title) && !Object.hasOwn(config.machines, title);
-  if (guest === undefined) return isNode ? nameNode(title) : { kind: 'machine', title, name: title, key: title };
-  return { kind: 'guest', title, name: guest.name ?? '', vmid: guest.vmid, ...omitUndefined({ key: findMachineKey(guest.vmid, config) }) };
+  if (vmid === undefined) return isNode ? nameNode(title) : { kind: 'machine', title, name: title, key: title };
+  return { kind: 'guest', title, name, vmid, ...omitUndefined({ key: findMachineKey(vmid, config) }) };
 }
 
 function findMachineKey(vmid: number, { machines }: MachinesConfig): string | undefined {
@@ -88,9 +87,8 @@ function findMachineKey(vmid: number, { machines }: MachinesConfig): string | un
 export function listMeanings<Machine extends NamedMachine>(input: string, machines: readonly Machine[]): readonly Machine[] {
   const word = input.trim().normalize('NFC');
   const selector = parseGuestSelector(word);
-  const titled = parseGuestTitle(word.toLowerCase());
-  const vmid = selector?.kind === 'vmid' ? selector.vmid : titled?.vmid;
-  const guestName = selector?.kind === 'name' ? selector.name : titled?.name;
+  const vmid = selector?.kind === 'vmid' ? selector.vmid : undefined;
+  const guestName = selector?.kind === 'name' ? selector.name : undefined;
   const [, prefix = '', qualified] = /^(node|machine)\s*[\s:/]\s*(.+)$/i.exec(word) ?? [];
   const listMatches = (fold: (name: string) => string): readonly Machine[] => {
     const isSame = (a: string | undefined, b: string | undefined): boolean => a !== undefined && b !== undefined && fold(a) === fold(b);
@@ -101,7 +99,11 @@ export function listMeanings<Machine extends NamedMachine>(input: string, machin
     // A former name does not make the present name of another guest ambiguous.
     const named = present.length > 0 ? present : guests.filter(({ formerNames = [] }) => formerNames.some((one) => isSame(one, guestName)));
     return machines.filter(
-      (one) => named.includes(one) || isCalled(one.key, 'machine') || (one.kind === 'node' && isCalled(one.name, 'node')),
+      (one) =>
+        named.includes(one) ||
+        (one.kind === 'guest' && isSame(one.title, word)) ||
+        isCalled(one.key, 'machine') ||
+        (one.kind === 'node' && isCalled(one.name, 'node')),
     );
   };
   const exact = listMatches((name) => name);
@@ -131,8 +133,7 @@ export function explainAmbiguousName(word: string, meanings: readonly NamedMachi
 export function explainUnknownName(word: string, { machines, guestListError }: MachineList, suggestion?: string): NameProblem {
   const shown = toSingleLine(word, 100);
   const selector = parseGuestSelector(word);
-  if (guestListError !== undefined && (selector ?? parseGuestTitle(word)) !== undefined)
-    return explainUnlistedGuests(shown, guestListError);
+  if (guestListError !== undefined && selector !== undefined) return explainUnlistedGuests(shown, guestListError);
   const silent = machines.flatMap(({ name, node }) => (name === '' && selector?.kind === 'name' ? (node ?? []) : []));
   const silentNodes = [...new Set(silent)].sort(compareNamesNaturally);
   const closest = suggestion ?? findClosestName(word, machines);

@@ -75,10 +75,14 @@ export function predictBackup(
 /** Returns why the node cannot write backups to the storage, whatever their size. */
 export function findUnusableBackupStorage(storage: string, node: string, row: StorageFacts | undefined): SkipReason | undefined {
   const remedy = 'name another storage in the setting backup';
-  if (row === undefined) return { why: `${node} has no storage ${storage} for its backup`, remedy };
-  if (!row.content.includes('backup')) return { why: `storage ${storage} does not accept backups`, remedy };
+  if (row === undefined) return { blocker: 'backup-storage', why: `${node} has no storage ${storage} for its backup`, remedy };
+  if (!row.content.includes('backup')) return { blocker: 'backup-storage', why: `storage ${storage} does not accept backups`, remedy };
   if (row.available) return undefined;
-  return { why: `its backup storage ${storage} is offline on ${node}`, remedy: `make storage ${storage} available on ${node}` };
+  return {
+    blocker: 'backup-storage',
+    why: `its backup storage ${storage} is offline on ${node}`,
+    remedy: `make storage ${storage} available on ${node}`,
+  };
 }
 
 /** Adds up the configured sizes of the volumes in a backup, including disks that are passed through. It is infinite if one has no size. */
@@ -105,6 +109,7 @@ export function findBackupSpaceShortage(
   const neededBytes = reserveBytes + (plugin === 'pbs' ? 0 : (findNewest(existing)?.bytes ?? 0));
   if (capacity === undefined || capacity.freeBytes >= Math.max(neededBytes, 1)) return undefined;
   return {
+    blocker: 'backup-space',
     why: `storage ${storage} on ${node} has ${formatBytes(capacity.freeBytes)} free, and the guest's backup needs ${formatBytes(neededBytes)}`,
     remedy: `free space on storage ${storage}, or name another storage in the setting backup`,
   };
@@ -121,6 +126,7 @@ export function findProtectionShortage(
   const save = existing.find((backup) => backup.isProtected && isSaveBackup(backup));
   const raise = rich`raise the limit: ${cmd`pvesm set ${posixQuote(storage)} --max-protected-backups ${count + 3}`}`;
   return {
+    blocker: 'backup-storage',
     why: `storage ${storage} allows the guest no further protected backup, and an unprotected one would count in your retention`,
     remedy: save === undefined ? raise : rich`${adviseOnBlockingSaves(save.vmid)}; or ${raise}`,
   };

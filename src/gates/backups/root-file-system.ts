@@ -36,7 +36,7 @@ export function findRootShortage(
 ): SkipReason | undefined {
   const place = `storage ${storage} is on the root file system of ${node}`;
   const remedy = `free space on storage ${storage}, or name another storage in the setting backup`;
-  if (capacity === undefined) return { why: `${place}, and its free space is unknown`, remedy };
+  if (capacity === undefined) return { blocker: 'backup-space', why: `${place}, and its free space is unknown`, remedy };
   const { totalBytes, freeBytes } = capacity;
   const spareBytes = Math.max(
     (totalBytes * (100 - limits.root_used_percent + reservedPercent)) / 100,
@@ -45,6 +45,7 @@ export function findRootShortage(
   if (freeBytes - maxBytes >= spareBytes) return undefined;
   const need = Number.isFinite(maxBytes) ? `may take ${formatBytes(maxBytes)}` : 'has an unknown size';
   return {
+    blocker: 'backup-space',
     why: `${place}, which has ${formatBytes(freeBytes)} free and must keep ${formatBytes(spareBytes)}, and the guest's backup ${need}`,
     remedy,
   };

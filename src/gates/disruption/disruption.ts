@@ -7,6 +7,7 @@ import { describeWriters, type ShareWriter } from './file-servers.ts';
 import { formatNodeConnections, type NodeConnection } from './routers.ts';
 import { describeUnidentifiedStorage, suggestNamingStorageServer, type UnidentifiedStorage } from '../storage/unidentified-storages.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
+import type { MachineRef } from '../../model/guests/guest-identities.ts';
 
 /** A service that a machine provides, such as storage or DNS, together with the data needed to decide whether it may be interrupted. */
 export type MachineDependency = ProvidedService & {
@@ -39,7 +40,7 @@ type ProvidedService =
   /** The guest with the title `server` serves files. `isOverdue` means that the run cannot wait for its writers any longer. */
   | {
       readonly kind: 'transfers';
-      readonly server: string;
+      readonly server: MachineRef;
       readonly writers: QueryResult<readonly ShareWriter[]>;
       readonly isOverdue: boolean;
     }

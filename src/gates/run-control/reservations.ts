@@ -1,7 +1,6 @@
 /** Decides what a paused run reserves, and what another run therefore leaves alone. Everything else is patched meanwhile. */
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
-import type { GuestFacts } from '../../model/guests/guest.ts';
+import { type GuestFacts, formatGuestTitle, getHaServiceId } from '../../model/guests/guest.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import type { Finding } from '../../model/run/finding.ts';
@@ -10,6 +9,7 @@ import type { Reservation, ReservedWork } from '../../model/run/reservation.ts';
 import { describeHoldingRun, getHoldUpAdvice } from '../../model/schedules/schedule-status.ts';
 import { isReportedAsStopping, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { guestToMachineIdentity, needsMachineForStorage, nodeToMachineIdentity } from '../disruption/dependencies.ts';
+import type { MachineRef } from '../../model/guests/guest-identities.ts';
 
 export interface PausedRunFacts {
   readonly pause: Pick<PauseReason, 'suspects' | 'unhealthyNodes' | 'guestsDown'> & { readonly code: PauseCode };
@@ -21,8 +21,8 @@ export interface PausedRunFacts {
   readonly targetNode: string | undefined;
   readonly changedNodes: readonly string[];
   readonly unverifiedNodes: readonly string[];
-  /** The titles of the guests and other machines that are in mid-turn. */
-  readonly openTurns: readonly string[];
+  /** The guests and other machines that are in mid-turn. */
+  readonly openTurns: readonly MachineRef[];
   readonly movingVmids: readonly number[];
   readonly temporaryChanges: readonly TemporaryChange[];
 }
@@ -39,8 +39,8 @@ export function listReservedWork(run: PausedRunFacts): ReservedWork {
     ...changedNodes.filter((node) => suspects.includes(node)),
     ...(pause.unhealthyNodes ?? []),
   ];
-  const titles = [...openTurns, ...temporaryChanges.flatMap(listUnavailableMachines)];
-  const vmids = [...titles.flatMap((title) => parseGuestTitle(title)?.vmid ?? []), ...run.movingVmids, ...(pause.guestsDown ?? [])];
+  const machines = [...openTurns, ...temporaryChanges.flatMap(listUnavailableMachines)];
+  const vmids = [...machines.flatMap(({ vmid }) => vmid ?? []), ...run.movingVmids, ...(pause.guestsDown ?? [])];
   const hasOpenRunHook = temporaryChanges.some((change) => change.kind === 'hook' && change.call.subject.kind === 'run');
   return {
     // Another run would be killed in the same way, and would repeat the hooks of the whole run.
@@ -48,16 +48,21 @@ export function listReservedWork(run: PausedRunFacts): ReservedWork {
     hasNodeWork: (run.patchesNodes && !run.waitsForWindow) || nodes.length + openTurns.length + temporaryChanges.length > 0,
     nodes: [...new Set(nodes)],
     vmids: [...new Set(vmids)],
-    machines: [...new Set(titles.filter((title) => parseGuestTitle(title) === undefined))],
+    machines: [...new Set(machines.flatMap(({ machine, vmid }) => (vmid === undefined ? machine : [])))],
   };
 }
 
 /** A guest that has only been moved runs as usual. */
-function listUnavailableMachines(change: TemporaryChange): readonly string[] {
-  if (change.kind === 'hook') return change.call.subject.kind === 'node' ? [] : [change.call.subject.title];
-  if ('back' in change) return [change.machine];
+function listUnavailableMachines(change: TemporaryChange): readonly MachineRef[] {
+  if (change.kind === 'hook') {
+    const { subject } = change.call;
+    return subject.kind === 'node' ? [] : [{ machine: subject.title, vmid: subject.kind === 'run' ? undefined : subject.guest?.vmid }];
+  }
+  if ('back' in change) return [{ machine: change.machine, vmid: change.back.guest?.vmid }];
   if (!('vmid' in change)) return [];
-  return (change.kind === 'guest-moved' || change.kind === 'ha-moved') && !isReportedAsStopping(change) ? [] : [change.title];
+  return (change.kind === 'guest-moved' || change.kind === 'ha-moved') && !isReportedAsStopping(change)
+    ? []
+    : [{ machine: change.title, vmid: change.vmid }];
 }
 
 function isGuestReserved({ vmid, node }: Pick<GuestFacts, 'vmid' | 'node'>, { vmids, nodes }: ReservedWork): boolean {
@@ -107,7 +112,7 @@ export function isFindingReserved({ check, subject }: Finding, reservations: rea
   if (check === 'quorum') return false;
   const node = cluster.nodes.find(({ name }) => name === subject);
   if (node !== undefined) return (check !== 'online' || node.host.answered) && reservations.some(({ nodes }) => nodes.includes(subject));
-  const vmid = parseGuestTitle(subject)?.vmid ?? Number(/^(?:vm|ct):(\d+)$/.exec(subject)?.[1]);
-  const guest = valueOrDefault(cluster.guests, []).find((other) => other.vmid === vmid);
+
+  const guest = valueOrDefault(cluster.guests, []).find((other) => [formatGuestTitle(other), getHaServiceId(other)].includes(subject));
   return guest !== undefined && reservations.some((reserved) => isGuestReserved(guest, reserved));
 }

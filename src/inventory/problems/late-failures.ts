@@ -21,8 +21,8 @@ import type { MachineStep } from '../../model/plan/step.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatDoubtAdvice } from '../../model/records/open-problems.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { noteUpdatesInUse } from '../../model/records/unused-updates.ts';
+import { getMachineKey } from '../../model/guests/guest-identities.ts';
 
 type Recheck = NonNullable<MachineRecord['recheck']>;
 
@@ -41,14 +41,14 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
   const getKey = ({ run, title }: Recheck): string => `${run}/${title}`;
   const found = new Map<string, UnverifiedTurn | undefined>();
   const limit = new Semaphore(maxConcurrentChecks);
-  const check = async ({ title, recheck }: MachineRecord): Promise<void> => {
+  const check = async ({ title, guest, recheck }: MachineRecord): Promise<void> => {
     if (recheck === undefined) return;
     const [, release] = await limit.acquire();
     const result = await runOrReturnSkipReason(title, runtime, () =>
       nowMs - recheck.atMs > maxAgeMs ? nothingFound : inspect(title, recheck, cluster, runtime),
     ).finally(release);
     // The inventory shows a machine that does not answer, and the next refresh tries again.
-    if (result !== undefined && !('why' in result)) found.set(getKey(recheck), toLateDamage(recheck, result, nowMs, runtime));
+    if (result !== undefined && !('why' in result)) found.set(getKey(recheck), toLateDamage(recheck, result, nowMs, runtime, guest?.vmid));
   };
   await Promise.all((await readMachineRecords(runtime.ports.store, cluster)).map(check));
   const runs = new Map<string, RunState>();
@@ -111,6 +111,7 @@ function toLateDamage(
   { regressions, verdict, removedByRun }: LateFinding,
   sinceMs: number,
   runtime: Runtime,
+  vmid: number | undefined,
 ): UnverifiedTurn | undefined {
   if (regressions.length === 0) return undefined;
   const since = unusedUpdate === undefined ? 'it worked after its update, but since then' : 'it was restarted, and since then';
@@ -118,7 +119,7 @@ function toLateDamage(
   const headline = toSingleLine(runtime.redact?.(text) ?? text, maxReasonLength);
   const advice =
     verdict === 'doubtful'
-      ? toAdviceSteps(formatDoubtAdvice(`${parseGuestTitle(title)?.vmid ?? title}`))
+      ? toAdviceSteps(formatDoubtAdvice(getMachineKey({ machine: title, vmid })))
       : [
           { text: 'check the log on the machine', command: 'journalctl -b -e' },
           { text: 'to see what was installed', command: `proxroll report ${run} --verbose` },

@@ -8,7 +8,6 @@ import { toSingleLine } from '../text/untrusted-text.ts';
 import { parseDateTime } from '../time/point-in-time.ts';
 import { getLocalOffsetMs } from '../time/time-zone.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
-import { parseGuestTitle } from '../guests/guest-title.ts';
 import { dividePeriods, includesTime, type DividedPeriods } from './hold-periods.ts';
 import type { ScheduleHold } from './schedule-hold.ts';
 
@@ -194,9 +193,9 @@ export function isPlannedHold(hold: HoldStatus): boolean {
   return hold.known && hold.isPlanned === true;
 }
 
-export function formatReleaseHoldHint(node: string | undefined, path: string): RichText {
-  if (node === undefined) return rich`to allow scheduled runs again: ${cmd`proxroll unhold --cluster`}`;
-  return rich`to release the hold: ${path === nodeHoldPath ? cmd`proxroll unhold ${parseGuestTitle(node)?.vmid ?? node}` : rich`on ${node}: ${cmd`rm ${path}`}`}`;
+export function formatReleaseHoldHint(machine: string | undefined, path: string, vmid?: number): RichText {
+  if (machine === undefined) return rich`to allow scheduled runs again: ${cmd`proxroll unhold --cluster`}`;
+  return rich`to release the hold: ${path === nodeHoldPath ? cmd`proxroll unhold ${vmid ?? machine}` : rich`on ${machine}: ${cmd`rm ${path}`}`}`;
 }
 
 /** Describes a hold in one line that quotes the file's content and says how to release it. */

@@ -102,10 +102,6 @@ export function formatHookRecordTitle(hook: string): string {
   return `hook ${hook}`;
 }
 
-export function isHookRecordTitle(title: string): boolean {
-  return title.startsWith(formatHookRecordTitle(''));
-}
-
 export function hasHookSucceeded({ end }: HookExecution): boolean {
   return end?.result.kind === 'exited' && end.result.exitCode === 0;
 }

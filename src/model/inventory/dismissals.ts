@@ -92,11 +92,11 @@ export function applyDismissals({ problems, verdicts }: SiteProblems, dismissals
 /** Lists the problems that people see. A dismissed choice is among them, so that each view can say who has dismissed it, and why. */
 export function listShownProblems({ problems, verdicts }: SiteProblems): readonly MachineProblem[] {
   const choices = verdicts.flatMap((verdict): readonly MachineProblem[] => {
-    const { machine, vmid, level, summary, steps, sinceMs, dismissal } = verdict;
+    const { machine, vmid, name, level, summary, steps, sinceMs, dismissal } = verdict;
     if (dismissal === undefined || level === 'overdue' || isExplainedByProblem(verdict, problems)) return [];
     const remedy = formatAdviceLine(steps) || undefined;
     return [
-      { machine, kind: 'overdue', summary, steps, sinceMs, dismissal, facts: { isChoice: true }, ...omitUndefined({ vmid, remedy }) },
+      { machine, kind: 'overdue', summary, steps, sinceMs, dismissal, facts: { isChoice: true }, ...omitUndefined({ vmid, name, remedy }) },
     ];
   });
   const hasOtherChoice = (problem: MachineProblem): boolean =>

@@ -60,7 +60,11 @@ export function explainExposure(
     case 'machine-hold':
       return [
         `${row.hold?.node === undefined ? 'it' : `node ${row.hold.node}`} is on hold${level === 'choice' ? ', with no end date' : ''}`,
-        formatReleaseHoldHint(row.hold?.node ?? row.title, row.hold?.path ?? nodeHoldPath),
+        formatReleaseHoldHint(
+          row.hold?.node ?? row.title,
+          row.hold?.path ?? nodeHoldPath,
+          row.hold?.node === undefined ? row.vmid : undefined,
+        ),
       ];
     case 'drain':
     case 'paused-run': {

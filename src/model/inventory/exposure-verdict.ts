@@ -5,6 +5,7 @@ import type { ProblemKind } from '../records/machine-record.ts';
 import type { MachineProblem } from '../records/open-problems.ts';
 import { formatAdviceLine, type AdviceStep } from '../text/advice-steps.ts';
 import type { InventoryRow } from './inventory.ts';
+import { getMachineKey } from '../guests/guest-identities.ts';
 
 /**
  * The most serious level comes first.
@@ -49,6 +50,8 @@ export interface ExposureVerdict {
   readonly machine: string;
   readonly vmid?: number | undefined;
   readonly level: ExposureLevel;
+  /** The name of a guest. */
+  readonly name?: string | undefined;
   readonly cause: ExposureCause;
   /** What tells this cause from another of its kind, such as the names of held packages. */
   readonly causeDetails?: readonly string[] | undefined;
@@ -69,7 +72,7 @@ export interface ExposureVerdict {
 export type MachineName = Pick<ExposureVerdict, 'machine' | 'vmid'>;
 
 export function isSameMachine(a: MachineName, b: MachineName): boolean {
-  return (a.vmid ?? a.machine) === (b.vmid ?? b.machine);
+  return getMachineKey(a) === getMachineKey(b);
 }
 
 /** Returns the machine's most serious verdict. */
@@ -109,14 +112,14 @@ export function addOverdueProblems(problems: readonly MachineProblem[], verdicts
     ...problems,
     ...overdue
       .filter((verdict) => verdict === overdue.find((first) => isSameMachine(first, verdict)))
-      .map(({ machine, vmid, summary, steps, sinceMs, dismissal }): MachineProblem => {
+      .map(({ machine, vmid, name, summary, steps, sinceMs, dismissal }): MachineProblem => {
         return {
           machine,
           kind: 'overdue',
           summary,
           steps,
           sinceMs,
-          ...omitUndefined({ vmid, dismissal, remedy: formatAdviceLine(steps) || undefined }),
+          ...omitUndefined({ vmid, name, dismissal, remedy: formatAdviceLine(steps) || undefined }),
         };
       }),
   ];

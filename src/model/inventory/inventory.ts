@@ -9,6 +9,8 @@ import type { WithheldUpdate } from '../packages/package-set.ts';
 import type { RichText } from '../text/rich-text.ts';
 import type { GuestFingerprint } from '../records/guest-fingerprint.ts';
 import type { ActiveHold } from '../holds-and-freezes/holds-and-freezes.ts';
+import type { MachineRef } from '../guests/guest-identities.ts';
+import { omitUndefined } from '../omit-undefined.ts';
 
 export interface Inventory {
   readonly refreshedAtMs: number;
@@ -263,4 +265,8 @@ export function isUnscheduled({ schedules }: Pick<InventoryRow, 'schedules'>): b
 /** Returns a key that identifies a row across refreshes and is safe to use in a URL after encoding, such as `guest/101`. */
 export function getInventoryRowId({ kind, name, vmid }: Pick<InventoryRow, 'kind' | 'name' | 'vmid'>): string {
   return `${kind}/${vmid ?? name}`;
+}
+
+export function getRowMachine({ kind, title, vmid, name }: Pick<InventoryRow, 'kind' | 'title' | 'vmid' | 'name'>): MachineRef {
+  return { machine: title, ...omitUndefined({ vmid, name: (kind === 'guest' && name) || undefined }) };
 }

@@ -1,5 +1,4 @@
 /** Lays out a message's paragraphs: all of them for a mail, and as many as fit for a push. */
-import { parseGuestTitle } from '../guests/guest-title.ts';
 import { formatScheduleOption } from '../schedules/run-schedule.ts';
 import { separateDestructiveCommands } from '../text/advice-parts.ts';
 import { continuesAction, type AdviceStep } from '../text/advice-steps.ts';
@@ -36,7 +35,9 @@ function formatOpenProblemNote(paragraphs: readonly Paragraph[]): string {
   const known = paragraphs.filter(({ level }) => level === 'known');
   if (known.length === 0) return '';
   if (known.some(({ machines = [] }) => machines.length === 0)) return ', but an earlier problem is still open';
-  const names = [...new Set(known.flatMap(({ machines = [] }) => machines))].map((title) => parseGuestTitle(title)?.name ?? title);
+  const names = [
+    ...new Map(known.flatMap(({ machines = [], names }) => machines.map((title, at) => [title, names?.[at] ?? title]))).values(),
+  ];
   const subject = names.length > maxNamesInSubject ? pluralize(names.length, 'machine') : formatList(names);
   return `, but ${subject} still ${names.length === 1 ? 'has a problem' : 'have problems'}`;
 }

@@ -28,6 +28,8 @@ export const paragraphSchema = statementSchema.extend({
   code: z.string().optional(),
   /** The titles of the machines that it is about. */
   machines: z.array(z.string()).readonly().optional(),
+  /** The short names of those machines, if the paragraph is about their open problems. */
+  names: z.array(z.string()).readonly().optional(),
   /** True if it repeats what an earlier message has said. */
   isEarlier: z.literal(true).optional(),
   /** True if good news says itself that its machine still has a problem. */

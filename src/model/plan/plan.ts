@@ -10,12 +10,13 @@ import type { KernelDecisions } from '../kernels/kernel-waits.ts';
 import type { RunTargets } from './targets.ts';
 import type { EndedWorkloads } from '../health/workload.ts';
 import type { BackupJob } from '../guests/backup-job.ts';
-import type { Cause } from '../run/cause.ts';
+import type { Cause, SkipBlocker } from '../run/cause.ts';
 import { cmd, joinText, listDistinctTexts, rich, type RichText } from '../text/rich-text.ts';
 import type { SuspectUpdate } from '../packages/suspect-update.ts';
 import type { Finding } from '../run/finding.ts';
+import type { GuestIdentities } from '../guests/guest-identities.ts';
 
-export interface Plan {
+export interface Plan extends GuestIdentities {
   /** The time when proxroll read the cluster state that this plan is based on. */
   readonly takenAtMs: number;
   /** The nodes in the order in which they are patched. The local node comes last. */
@@ -235,6 +236,8 @@ export interface SkippedMachine extends SkipReason {
 }
 
 export interface SkipReason {
+  /** It is missing if the cause is no fault. */
+  readonly blocker?: SkipBlocker;
   readonly why: string;
   /** The parts of `why`, if it includes advice. */
   readonly causes?: readonly Cause[];
@@ -294,6 +297,7 @@ export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade', 
   const leftByApproval = withheld.filter(isLeftOutByApproval);
   const failedElsewhere = withheld.concat(withheldCommand ?? []).filter(waitsForOtherMachines);
   return {
+    blocker: 'withheld',
     why: leftOut.join('; '),
     remedy: joinText(remedies, '; '),
     hasSkippedUpdates: true,

@@ -2,13 +2,18 @@
 import type { SkipReason } from './plan.ts';
 import { formatCause, type Cause } from '../run/cause.ts';
 import { joinText, type RichText } from '../text/rich-text.ts';
+import { omitUndefined } from '../omit-undefined.ts';
 
-export function toSkipFields(...causes: readonly Cause[]): Pick<SkipReason, 'why' | 'causes'> {
-  return { why: causes.map(formatCause).join('; '), ...(causes.some(({ advice }) => advice !== undefined) ? { causes } : {}) };
+export function toSkipFields(...causes: readonly Cause[]): Pick<SkipReason, 'why' | 'causes' | 'blocker'> {
+  const hasAdvice = causes.some(({ advice }) => advice !== undefined);
+  return {
+    why: causes.map(formatCause).join('; '),
+    ...omitUndefined({ blocker: causes[0]?.blocker, causes: hasAdvice ? causes : undefined }),
+  };
 }
 
-export function listSkipCauses({ why, causes }: Pick<SkipReason, 'why' | 'causes'>): readonly Cause[] {
-  return causes ?? [{ code: 'turn.skipped', headline: why }];
+export function listSkipCauses({ why, causes, blocker }: Pick<SkipReason, 'why' | 'causes' | 'blocker'>): readonly Cause[] {
+  return causes ?? [{ code: 'turn.skipped', headline: why, ...omitUndefined({ blocker }) }];
 }
 
 /** Returns `why` with its commands marked. */

@@ -5,11 +5,11 @@
  * that returns is new. The id of a missing fix names what keeps the fix away, so further fixes behind the same obstacle are not new.
  */
 import { z } from 'zod';
-import { parseGuestTitle } from '../guests/guest-title.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
 import { guestFingerprintSchema } from './guest-fingerprint.ts';
 import type { Fault, UnfinishedWork, UnverifiedTurn } from './turn-facts.ts';
 import type { MachineRecord, ProblemKind } from './machine-record.ts';
+import { type MachineRef, getMachineKey } from '../guests/guest-identities.ts';
 
 const dismissalNoteSchema = z.object({
   by: z.string().optional(),
@@ -38,8 +38,8 @@ export const dismissalRecordSchema = dismissalSchema
 /** A present or past dismissal, as the report of an audit shows it. */
 export type DismissalRecord = Readonly<z.infer<typeof dismissalRecordSchema>>;
 
-export function formatDismissCommand(titles: readonly string[]): string {
-  return posixQuoteAll(['proxroll', 'dismiss', ...new Set(titles.map((title) => `${parseGuestTitle(title)?.vmid ?? title}`))]);
+export function formatDismissCommand(machines: readonly MachineRef[]): string {
+  return posixQuoteAll(['proxroll', 'dismiss', ...new Set(machines.map(getMachineKey))]);
 }
 
 type AnyFault = Fault & Partial<UnverifiedTurn> & Pick<UnfinishedWork, 'obstacle' | 'isRefreshFailure'>;
@@ -52,12 +52,10 @@ export function listFaultCauseIds(kind: ProblemKind, fault: AnyFault, record: Ma
   return details.map((detail) => `${kind}/${fault.sinceMs}/${detail}`);
 }
 
-function identifyFault({ code = '', cause, brief, obstacle, isRefreshFailure, faultyPool }: AnyFault): string {
+function identifyFault({ code = '', blocker = code, brief, obstacle, isRefreshFailure, faultyPool }: AnyFault): string {
   if (isRefreshFailure === true) return 'package-lists';
   if (obstacle !== undefined) return obstacle.checks.join();
-  // Most skips share one code. The words before their evidence tell them apart, apart from numbers such as the free space.
-  const reason = code === 'turn.skipped' ? cause.replace(/[:;(].*/s, '').replaceAll(/[\d.]+( ?[KMGT]?i?B\b)?/g, '') : code;
-  return [reason, faultyPool, brief?.rollback?.toMs].filter((part) => part !== undefined).join('/');
+  return [blocker, faultyPool, brief?.rollback?.toMs].filter((part) => part !== undefined).join('/');
 }
 
 /**

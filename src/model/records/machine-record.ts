@@ -7,7 +7,7 @@ import { faultSchema, unfinishedWorkSchema, unverifiedTurnSchema, type Unfinishe
 import { failedDrainSchema } from './failed-drain.ts';
 import { ignoredShutdownSchema } from './ignored-shutdown.ts';
 import { unfinishedRollbackSchema } from './unfinished-rollback.ts';
-import { isHookRecordTitle } from '../hooks/hook.ts';
+import { type MachineRef, type GuestIdentities, toNamedGuestIdentity } from '../guests/guest-identities.ts';
 
 /**
  * - `work-left`: the machine works, but a restart or other work remains.
@@ -62,6 +62,8 @@ export const machineRecordSchema = z.object({
   guest: guestFingerprintSchema.optional(),
   /** True if the guest was destroyed. Its VMID and its title may belong to another guest by now. */
   isGone: z.literal(true).optional(),
+  /** True if the record is not a machine's, but that of a hook whose "after" command has failed. */
+  isHook: z.literal(true).optional(),
   /** The last turn that was not skipped. */
   lastTurn: z.object({ run: z.string(), atMs: z.number(), result: z.enum(turnResults) }).optional(),
   /** The turn whose services the next refresh checks once more. Its copy waits for that after a repair, or once a refresh has missed it. */
@@ -121,6 +123,14 @@ export const machineRecordSchema = z.object({
 
 export type MachineRecord = Readonly<z.infer<typeof machineRecordSchema>>;
 
+export function getRecordMachine({ title, guest }: MachineRecord): MachineRef {
+  return { machine: title, vmid: guest?.vmid, name: guest?.name };
+}
+
+export function identifyRecordedGuests(records: readonly MachineRecord[]): GuestIdentities {
+  return { identities: records.flatMap(({ guest }) => (guest ? toNamedGuestIdentity({ ...guest, name: guest.name ?? '' }) : [])) };
+}
+
 export function findMachineRecord(records: readonly MachineRecord[], title: string): MachineRecord | undefined {
   return records.find((record) => record.title === title && record.isGone !== true);
 }
@@ -155,8 +165,8 @@ export function hasAcceptableProblem(record: MachineRecord): boolean {
 }
 
 /** Only the administrator knows that a hook's command has been run by hand. */
-function isAcceptableWork({ isUnwatched }: UnfinishedWork, { title }: MachineRecord): boolean {
-  return isUnwatched === true || isHookRecordTitle(title);
+function isAcceptableWork({ isUnwatched }: UnfinishedWork, { isHook }: MachineRecord): boolean {
+  return isUnwatched === true || isHook === true;
 }
 
 /** A person gives up the machine's earlier states, and with them its copies. Work that a run will try again stays due. */

@@ -16,6 +16,8 @@ import { buildRestoreFault } from './unfinished-rollback.ts';
 export interface MachineProblem {
   readonly machine: string;
   readonly vmid?: number;
+  /** The name of a guest. */
+  readonly name?: string;
   readonly kind: ProblemKind;
   readonly summary: string;
   /** What the last refresh still found wrong with a damaged machine. */
@@ -41,6 +43,8 @@ export interface MachineProblem {
 
 export interface ProblemFacts extends Partial<TurnBrief>, Pick<UnfinishedWork, 'repeatsOldDamage'> {
   readonly code?: string;
+  /** True if it is the problem of a hook. */
+  readonly isHook?: true;
   /** What a dismissal has to name to cover the problem. */
   readonly causeIds?: readonly string[];
   /** True if a choice keeps the fix away. Such a problem is listed only while it is dismissed. */
@@ -185,6 +189,7 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
   const steps = [...first.advice, ...held.reverse().flatMap((copy) => listCopyAdvice(copy, record)), ...retrieval];
   const details = omitUndefined({
     vmid: record.guest?.vmid,
+    name: record.guest?.name,
     run: first.run || undefined,
     faultyPool: first.faultyPool,
     facts: {
@@ -234,6 +239,7 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
     ...fault.brief,
     ...omitUndefined({
       code: fault.code,
+      isHook: record.isHook,
       isObstacleGone: fault.obstacle?.isGone,
       repeatsOldDamage: fault.repeatsOldDamage,
       state: findState(record, fault),

@@ -3,8 +3,14 @@ import { z } from 'zod';
 
 export const adviceSchema = z.array(z.object({ text: z.string(), command: z.string().optional() })).readonly();
 
-/** The cause and the advice are only ever shown. `code` is the `CauseCode` of a turn, which a later release may have added. */
-export const faultSchema = z.object({ code: z.string().optional(), cause: z.string(), advice: adviceSchema, sinceMs: z.number() });
+/** The cause and the advice are only ever shown. `code` and `blocker` are those of the turn's first `Cause`. */
+export const faultSchema = z.object({
+  code: z.string().optional(),
+  blocker: z.string().optional(),
+  cause: z.string(),
+  advice: adviceSchema,
+  sinceMs: z.number(),
+});
 export type Fault = Readonly<z.infer<typeof faultSchema>>;
 
 /** The parts of the `evidence` beside it. Without them, the evidence counts as one symptom. */

@@ -66,7 +66,7 @@ export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText
   'broken-repository': {
     label: 'from a broken repository',
     describeRemedy: () =>
-      rich`if this lasts, repair that repository (a third party's can also be removed); to see the error, on the machine: ${cmd`apt-get update`}`,
+      rich`repair that repository unless it is only down for a while (a third party's can also be removed); to see the error, on the machine: ${cmd`apt-get update`}`,
   },
 };
 

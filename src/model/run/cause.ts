@@ -2,7 +2,7 @@
 import type { PauseCode } from './pause.ts';
 import { rich, type RichText } from '../text/rich-text.ts';
 
-/** A failed step has the code of its pause. A `remark` only adds a fact, or comes from a release that stored no codes. */
+/** A failed step has the code of its pause. A `remark` only adds a fact. */
 export type CauseCode =
   | PauseCode
   | 'copy.kept'
@@ -21,8 +21,32 @@ export type CauseCode =
   | 'version.rejected'
   | 'work.remaining';
 
+/** What kind of thing keeps a run from a machine. A dismissal covers one kind, however its sentence is worded. */
+export type SkipBlocker =
+  | 'authority'
+  | 'backup-space'
+  | 'backup-storage'
+  | 'dependency'
+  | 'disk-space'
+  | 'half-installed'
+  | 'login'
+  | 'other-failures'
+  | 'pool-space'
+  | 'quorum'
+  | 'release-change'
+  | 'removals'
+  | 'restart'
+  | 'scrape'
+  | 'settings'
+  | 'snapshot'
+  | 'state'
+  | 'time'
+  | 'unreadable'
+  | 'withheld';
+
 export interface Cause {
   readonly code: CauseCode;
+  readonly blocker?: SkipBlocker;
   /** It is empty if the advice continues that of the previous cause. */
   readonly headline: string;
   readonly evidence?: string;

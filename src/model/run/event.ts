@@ -29,6 +29,7 @@ import type { RichText } from '../text/rich-text.ts';
 import type { GuestRollback } from './guest-rollback.ts';
 import type { UpdateCommandResult } from './update-command-result.ts';
 import type { WorkloadId } from '../health/workload.ts';
+import type { GuestIdentities } from '../guests/guest-identities.ts';
 
 export type RunEvent =
   | {
@@ -476,7 +477,7 @@ export type GuestOperation =
 
 export type StepCrashRecoveryData = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-export interface JournalEntry {
+export interface JournalEntry extends GuestIdentities {
   readonly v: 1;
   readonly seq: number;
   readonly at: number;

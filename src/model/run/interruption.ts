@@ -3,9 +3,9 @@
  * `--accept VMID/clients` or `--accept MACHINE/backup-jobs`. Unlike a finding's id, these are valid before the obstacle shows, because it
  * comes and goes, and only the turn itself looks for it.
  */
-import { parseGuestTitle } from '../guests/guest-title.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { listAcceptedIds, type AcceptableFinding, type AcceptedFinding } from './acceptance.ts';
+import { type MachineRef, getMachineKey } from '../guests/guest-identities.ts';
 
 const consequences = {
   clients: 'what its clients are writing may be cut off',
@@ -14,27 +14,26 @@ const consequences = {
 
 export type InterruptedWork = keyof typeof consequences;
 
-/** @param machine - A guest's title or a node's name. */
-export function getInterruptionId(machine: string, work: InterruptedWork): string {
-  return `${parseGuestTitle(machine)?.vmid ?? machine}/${work}`;
+export function getInterruptionId(machine: MachineRef, work: InterruptedWork): string {
+  return `${getMachineKey(machine)}/${work}`;
 }
 
 export function isInterruptionAccepted(
-  machine: string,
+  machine: MachineRef,
   work: InterruptedWork,
   run: { readonly accepted?: readonly AcceptedFinding[] },
 ): boolean {
   return listAcceptedIds(run).includes(getInterruptionId(machine, work));
 }
 
-export function describeInterruption(machine: string, work: InterruptedWork): AcceptableFinding {
-  return { id: getInterruptionId(machine, work), subject: machine, headline: consequences[work] };
+export function describeInterruption(machine: MachineRef, work: InterruptedWork): AcceptableFinding {
+  return { id: getInterruptionId(machine, work), subject: machine.machine, headline: consequences[work] };
 }
 
 /** Returns `undefined` for any other id. */
 export function parseInterruptionId(id: string): AcceptableFinding | undefined {
   const [, subject, work] = /^(\d+(?=\/clients)|[\w.-]+(?=\/backup-jobs))\/(clients|backup-jobs)$/.exec(id) ?? [];
-  return subject === undefined ? undefined : describeInterruption(subject, work as InterruptedWork);
+  return subject === undefined ? undefined : describeInterruption({ machine: subject }, work as InterruptedWork);
 }
 
 /** @param retry - The command that would otherwise meet the same obstacle. */

@@ -1,6 +1,8 @@
 /** Says what a run is for, and how the journal stores that. */
 import type { Rollback } from './rollback.ts';
 import type { GuestRollback } from './guest-rollback.ts';
+import type { ClusterState } from '../cluster/cluster-state.ts';
+import { type GuestIdentities, identifyClusterGuests, toNamedGuestIdentity } from '../guests/guest-identities.ts';
 
 export type RunPurpose =
   | { readonly kind: 'patch' }
@@ -65,4 +67,12 @@ export function findInterventionNode(purpose: RunPurpose): string | undefined {
     case 'node-rollback':
       return purpose.rollback.node;
   }
+}
+
+/** A guest that is half restored has no name in the cluster, so its rollback identifies it. */
+export function identifyRunGuests(cluster: Pick<ClusterState, 'guests'>, purpose: RunPurpose): GuestIdentities {
+  const { identities = [] } = identifyClusterGuests(cluster);
+  if (purpose.kind !== 'guest-rollback') return { identities };
+  const { title, guest } = purpose.rollback;
+  return { identities: [...identities, { ...toNamedGuestIdentity({ ...guest, name: guest.name ?? '' }), title }] };
 }

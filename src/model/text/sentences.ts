@@ -23,13 +23,7 @@ export function punctuate(text: string): string {
     .join('');
 }
 
-/** apt repeats its error for each repository. */
-export function omitFurtherFetchErrors(text: string): string {
-  return text.replace(/(Failed to fetch .{1,300}?) \/ Failed to fetch .*?(\)?)$/, '$1$2');
-}
-
-export function toSentence(clauses: string): string {
-  const text = omitFurtherFetchErrors(clauses);
+export function toSentence(text: string): string {
   return `${capitalize(punctuate(text))}${/[.!?\u2026]$/.test(text) ? '' : '.'}`;
 }
 

@@ -4,7 +4,6 @@ import { wasRolledBack } from '../../engine/turns/machine-changes.ts';
 import type { Paragraph } from '../../model/notifications/paragraph.ts';
 import { isChangeInPlace } from '../../model/run/temporary-change.ts';
 import { pluralize } from '../../model/text/format.ts';
-import { getShortName } from '../../report/status/problem-text.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
 import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.ts';
 import { buildStatement, groupStatements } from './problems.ts';
@@ -14,14 +13,19 @@ import { describeNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts
 import type { RichText } from '../../model/text/rich-text.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { formatPastTime } from '../../report/status/past-times.ts';
+import { toMachineRefs, toMachineRef, getShortName } from '../../model/guests/guest-identities.ts';
 
 /** A warning of this age is from before a long pause. */
 const staleMs = 6 * 3_600_000;
 
 export function describeStoppedGuests(state: RunState): readonly Paragraph[] {
   const [warning, other] = listWarningsOfSharedOutage(state);
-  const cause = warning && buildParagraph('urgent', '', [nameSubject(warning), other ? 'the same goes for the rest' : ''], warning.advice);
-  return describeMachines('urgent', listStoppedTitles(state), 'is down', 'are down').map((lead) => ({ ...cause, ...lead }));
+  const cause =
+    warning && buildParagraph('urgent', '', [nameSubject(warning, state), other ? 'the same goes for the rest' : ''], warning.advice);
+  return describeMachines('urgent', toMachineRefs(listStoppedTitles(state), state), 'is down', 'are down').map((lead) => ({
+    ...cause,
+    ...lead,
+  }));
 }
 
 function listStoppedTitles(state: RunState): readonly string[] {
@@ -47,11 +51,13 @@ export function describeChangesLeft(state: RunState): readonly Paragraph[] {
   return [{ level: 'urgent', headline: `You must undo ${pluralize(members.length, 'temporary change')} by hand`, members }];
 }
 
-export function describeUnlocks({ warnings }: RunState): readonly Paragraph[] {
+export function describeUnlocks({ warnings, identities }: RunState): readonly Paragraph[] {
   return groupStatements(
     warnings
       .filter(({ needsUnlock }) => needsUnlock === true)
-      .map(({ subject, headline }) => buildStatement(subject, 'urgent', ['needs you to unlock it', 'need you to unlock them'], [headline])),
+      .map(({ subject, headline }) =>
+        buildStatement(toMachineRef(subject, { identities }), 'urgent', ['needs you to unlock it', 'need you to unlock them'], [headline]),
+      ),
   );
 }
 
@@ -81,6 +87,7 @@ export function describeWarnings(
     (group) => {
       const [{ subject, headline, advice, isPlanChange, isDelay, atMs }] = group;
       const machines = group.map((warning) => warning.subject);
+      const about = { machines, names: toMachineRefs(machines, state).map(getShortName) };
       const isRolledBack = wasRolledBack(subject, state);
       // After a rollback, the guest's problem has the better advice, and says what becomes of the update.
       if (isRolledBack && explained.includes(subject) && offersRetry(advice)) return [];
@@ -88,14 +95,19 @@ export function describeWarnings(
       const level = isRolledBack ? 'minor' : 'important';
       const age = state.lastAtMs - atMs < staleMs ? [] : [`that was at ${formatPastTime(atMs, state.lastAtMs)}, and may be over by now`];
       const describe = (one: string, many: string, details: readonly string[]): readonly Paragraph[] =>
-        describeMachines(level, machines, one, many).map((lead) => ({ ...buildParagraph(level, '', details, steps), ...lead, machines }));
-      if (isDelay === true) return { ...buildParagraph('minor', `The guests of ${subject} were slow to leave or shut down`), machines };
-      if (isPlanChange === true) return describeMachines('minor', machines, 'had other updates pending than planned, which is no fault');
+        describeMachines(level, toMachineRefs(machines, state), one, many).map((lead) => ({
+          ...buildParagraph(level, '', details, steps),
+          ...lead,
+          machines,
+        }));
+      if (isDelay === true) return { ...buildParagraph('minor', `The guests of ${subject} were slow to leave or shut down`), ...about };
+      if (isPlanChange === true)
+        return describeMachines('minor', toMachineRefs(machines, state), 'had other updates pending than planned, which is no fault');
       if (new Set(machines).size > 1) {
         const predicate = `each have this warning: ${punctuate(beginsWithVerb(group[0]) ? `it ${headline}` : headline)}`;
         return describe(predicate, predicate, age);
       }
-      return { ...buildParagraph(level, nameSubject(group[0]), age, steps), machines };
+      return { ...buildParagraph(level, nameSubject(group[0], state), age, steps), ...about };
     },
   );
 }
@@ -110,9 +122,11 @@ function beginsWithVerb({ isPredicate, stays }: RunState['warnings'][number]): b
 }
 
 /** Any other headline is a whole clause, which gets the machine's name unless it has it. */
-function nameSubject(warning: RunState['warnings'][number]): string {
+function nameSubject(warning: RunState['warnings'][number], state: RunState): string {
   const { subject, headline } = warning;
-  if (beginsWithVerb(warning)) return `${getShortName(subject)} ${headline}`;
+  if (beginsWithVerb(warning)) return `${getShortName(toMachineRef(subject, state))} ${headline}`;
   if (headline.startsWith(subject)) return headline;
-  return subject === 'cluster' || headline.includes(subject) ? capitalize(headline) : `On ${getShortName(subject)}, ${headline}`;
+  return subject === 'cluster' || headline.includes(subject)
+    ? capitalize(headline)
+    : `On ${getShortName(toMachineRef(subject, state))}, ${headline}`;
 }

@@ -4,14 +4,15 @@ import type { Paragraph, ParagraphLevel, Statement } from '../../model/notificat
 import { problemKinds, type ProblemKind } from '../../model/records/machine-record.ts';
 import { omitRepeatedProblems, worksAfterRollback, type MachineProblem } from '../../model/records/open-problems.ts';
 import { formatDays } from '../../model/text/format.ts';
-import { describeProblem, getShortName, type Predicates } from '../../report/status/problem-text.ts';
-import type { Alert } from '../news-and-reminders.ts';
+import { describeProblem, type Predicates } from '../../report/status/problem-text.ts';
+import { type Alert, getAlertMachine } from '../news-and-reminders.ts';
 import { capitalize, toInstructions, toSentence } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 import { describeLeftSnapshot, leftSnapshotAdvice, type LeftSnapshot } from '../../model/copies/copy-text.ts';
 import { rich, type RichText } from '../../model/text/rich-text.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
+import { type MachineRef, getShortName } from '../../model/guests/guest-identities.ts';
 
 /** A mail explains this many different cases of a group, and only names the other machines. */
 const maxMembers = 8;
@@ -21,14 +22,14 @@ const outdatedNote = { text: 'That is from an earlier check, so ignore it if you
 const statusAdvice = [{ text: 'To see what to do, run', command: 'proxroll status' }] as const;
 
 export interface MachineStatement extends Pick<Paragraph, 'level' | 'advice' | 'namesOpenProblem'> {
-  readonly machine: string;
+  readonly machine: MachineRef;
   readonly predicates: Predicates;
   /** The causes and consequences, in lower case. */
   readonly clauses?: readonly string[];
 }
 
 export function buildStatement(
-  machine: string,
+  machine: MachineRef,
   level: ParagraphLevel,
   predicates: Predicates,
   clauses: readonly string[],
@@ -41,13 +42,20 @@ export function buildStatement(
 export function groupStatements(statements: readonly MachineStatement[]): readonly Paragraph[] {
   const merge = (group: readonly [MachineStatement, ...MachineStatement[]]): readonly Paragraph[] => {
     const [{ machine, level, predicates, clauses, advice, namesOpenProblem }] = group;
-    const machines = group.map(({ machine }) => machine);
+    const refs = group.map(({ machine }) => machine);
+    const machines = refs.map(({ machine }) => machine);
     const isShared = new Set(machines).size > 1;
     const hasSameCauses = group.every((other) => isDeepStrictEqual(describeCauses(other.clauses), describeCauses(clauses)));
     const details = hasSameCauses ? describeCauses(clauses, isShared) : [];
     const steps = group.every((other) => isDeepStrictEqual(other.advice, advice)) ? advice : [];
-    const body = { details, advice: isShared ? steps : nameMachine(machine, steps), machines, ...omitUndefined({ namesOpenProblem }) };
-    return describeMachines(level, machines, ...predicates).map((paragraph) => ({ ...paragraph, ...body }));
+    const body = {
+      details,
+      advice: isShared ? steps : nameMachine(machine, steps),
+      machines,
+      names: refs.map(getShortName),
+      ...omitUndefined({ namesOpenProblem }),
+    };
+    return describeMachines(level, refs, ...predicates).map((paragraph) => ({ ...paragraph, ...body }));
   };
   return groupBy(statements, ({ level, predicates }) => `${level}/${predicates[0]}`).flatMap((group) => {
     const cases = groupBy(group, ({ clauses, advice }) => JSON.stringify([describeCauses(clauses), advice])).flatMap(merge);
@@ -61,7 +69,7 @@ export function groupStatements(statements: readonly MachineStatement[]): readon
 }
 
 /** The subject also names the sender, which a reader may take for "the machine". */
-function nameMachine(title: string, advice: Statement['advice']): Statement['advice'] {
+function nameMachine(title: MachineRef, advice: Statement['advice']): Statement['advice'] {
   return advice?.map((step) => ({ ...step, text: step.text.replace(/(?<=\bon )the machine\b/i, () => getShortName(title)) }));
 }
 
@@ -75,7 +83,7 @@ export function stateProblems(problems: readonly MachineProblem[], nowMs: number
   return omitRepeatedProblems(problems)
     .map((problem) => ({
       ...describeProblem(problem, nowMs),
-      machine: problem.machine,
+      machine: problem,
       code: problem.facts?.code,
       isRolledBack: worksAfterRollback(problem),
     }))
@@ -190,33 +198,32 @@ export function listLeftSnapshots(ended: readonly Alert[]): readonly LeftSnapsho
 function describeEnds(ended: readonly Alert[]): readonly Paragraph[] {
   const firstSchedule = ended.find(({ source }) => source !== 'machine')?.subject;
   return groupStatements(
-    groupBy(ended, ({ subject }) => subject).map(
-      ([{ source, subject, key, remaining, remainingProblem, whyLeftOut, isTakenBack }]): MachineStatement => {
-        if (source !== 'machine')
-          return {
-            machine: subject === firstSchedule ? capitalize(subject) : subject,
-            level: 'success',
-            predicates: ['is no longer blocked', 'are no longer blocked'],
-          };
-        const kind = problemKinds.find((other) => key.endsWith(`/${other}`));
-        const leftOut = [`is now left out, because ${whyLeftOut}`, `are now left out, because ${whyLeftOut}`] as const;
-        const usual = isTakenBack === true ? takenBackEnding : kind && endings[kind];
-        const ending = kind === 'unpatched' && whyLeftOut !== undefined ? leftOut : usual;
-        const [one, many] = ending ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];
-        if (remaining === undefined) return { machine: subject, level: 'success', predicates: [one, many] };
-        const [stillOne, stillMany] =
-          remainingProblem === undefined
-            ? [`still has a problem (${remaining})`, `still have a problem (${remaining})`]
-            : describeProblem(remainingProblem, remainingProblem.sinceMs).predicates;
+    groupBy(ended, ({ subject }) => subject).map(([alert]): MachineStatement => {
+      const { source, subject, key, remaining, remainingProblem, whyLeftOut, isTakenBack } = alert;
+      if (source !== 'machine')
         return {
-          machine: subject,
+          machine: { machine: subject === firstSchedule ? capitalize(subject) : subject },
           level: 'success',
-          predicates: [`${one}, but ${stillOne}`, `${many}, but ${stillMany}`],
-          namesOpenProblem: true,
-          advice: remainingProblem === undefined ? statusAdvice : [],
+          predicates: ['is no longer blocked', 'are no longer blocked'],
         };
-      },
-    ),
+      const kind = problemKinds.find((other) => key.endsWith(`/${other}`));
+      const leftOut = [`is now left out, because ${whyLeftOut}`, `are now left out, because ${whyLeftOut}`] as const;
+      const usual = isTakenBack === true ? takenBackEnding : kind && endings[kind];
+      const ending = kind === 'unpatched' && whyLeftOut !== undefined ? leftOut : usual;
+      const [one, many] = ending ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];
+      if (remaining === undefined) return { machine: getAlertMachine(alert), level: 'success', predicates: [one, many] };
+      const [stillOne, stillMany] =
+        remainingProblem === undefined
+          ? [`still has a problem (${remaining})`, `still have a problem (${remaining})`]
+          : describeProblem(remainingProblem, remainingProblem.sinceMs).predicates;
+      return {
+        machine: getAlertMachine(alert),
+        level: 'success',
+        predicates: [`${one}, but ${stillOne}`, `${many}, but ${stillMany}`],
+        namesOpenProblem: true,
+        advice: remainingProblem === undefined ? statusAdvice : [],
+      };
+    }),
   );
 }
 
@@ -233,7 +240,7 @@ export function describeResolution(ended: readonly Alert[], nowMs: number): read
 }
 
 export function describeUnwatchedAlerts(alerts: readonly Alert[]): readonly Paragraph[] {
-  const machines = alerts.map(({ subject }) => subject);
+  const machines = alerts.map(getAlertMachine);
   return [
     ...describeMachines('important', machines, 'is no longer watched', 'are no longer watched'),
     buildParagraph('important', 'The problem has not been solved, but a machine that is excluded from patching gets no reminders'),

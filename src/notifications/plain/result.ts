@@ -22,13 +22,14 @@ import { cmd, type RichText } from '../../model/text/rich-text.ts';
 import { formatDrainOutcome } from '../../report/status/drain-status.ts';
 import { buildMachineStatusRows } from '../../report/status/machine-rows.ts';
 import { formatPastTime } from '../../report/status/past-times.ts';
-import { describeFailedRollback, getShortName } from '../../report/status/problem-text.ts';
+import { describeFailedRollback } from '../../report/status/problem-text.ts';
 import { formatMachineCounts, groupCompletedWork } from '../../report/status/results.ts';
 import { describeChangesLeft, describeStoppedGuests, describeUnlocks, describeWarnings } from './leftovers.ts';
 import { buildStatement, describeEarlierProblems, groupStatements, stateProblems, type MachineStatement } from './problems.ts';
 import { capitalize } from '../../model/text/sentences.ts';
 import { omitDestructiveAlternatives, buildParagraph, describeMachines, groupBy } from './sentences.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
+import { type MachineRef, toMachineRef, toMachineRefs, getShortName } from '../../model/guests/guest-identities.ts';
 
 /** @param problems - All open problems. The journal supplies the wording for a machine that has none, so no failure depends on them. */
 export function describeResult(
@@ -44,9 +45,9 @@ export function describeResult(
     ({ machine }) => machine,
   ).map(([worst]) => worst);
   const explained = own.map(({ machine }) => machine);
-  const remarks = groupBy([...listFinalFindings(state), ...listUnfinishedWork(state)], ({ machine }) => machine)
+  const remarks = groupBy([...listFinalFindings(state), ...listUnfinishedWork(state)], ({ machine }) => machine.machine)
     .map(([worst]) => worst)
-    .filter(({ machine }) => !explained.includes(machine));
+    .filter(({ machine }) => !explained.includes(machine.machine));
   const earlier = problems.filter(
     (problem) => problem.run !== state.run && isReported(problem) && (problem.kind === 'damage' || !explained.includes(problem.machine)),
   );
@@ -72,7 +73,7 @@ export function describeResult(
     ...describeFinalCheck(state),
   ];
   const mentioned = findings.flatMap(({ machines = [] }) => machines);
-  const summary = summarizeSuccess(state, [...explained, ...remarks.map(({ machine }) => machine)], findings.some(needsAttention));
+  const summary = summarizeSuccess(state, [...explained, ...remarks.map(({ machine }) => machine.machine)], findings.some(needsAttention));
   const isAllClear = mentioned.length + earlier.length + otherRuns.length === 0 && !findings.some(needsAttention);
   return [
     ...findings,
@@ -176,7 +177,7 @@ const predicates = {
 } as const;
 
 function stateCauses(
-  machine: string,
+  machine: MachineRef,
   level: ParagraphLevel,
   condition: keyof typeof predicates,
   causes: readonly Cause[],
@@ -198,21 +199,24 @@ function stateFailedRollback(turn: MachinePatchOutcome, state: RunState): Machin
     isSaved: (saved !== undefined && (saved.backup?.leftOut.length ?? 0) === 0) || undefined,
   } as const);
   const outcome = describeFailedRollback(facts).map(toRemark);
-  return stateCauses(turn.machine, 'important', 'notRolledBack', [...listRemainingCauses(turn), ...outcome]);
+  return stateCauses(toMachineRef(turn.machine, state), 'important', 'notRolledBack', [...listRemainingCauses(turn), ...outcome]);
 }
 
-function listFinalFindings({ after, unhealthy = [], temporaryChanges }: RunState): readonly MachineStatement[] {
+function listFinalFindings(state: RunState): readonly MachineStatement[] {
+  const { after, unhealthy = [], temporaryChanges } = state;
   const { displacedGuests = [], unreachableNodes = [], unresponsive = [] } = after ?? {};
   return [
-    ...unreachableNodes.map(({ node, why }) => stateCauses(node, 'urgent', 'silent', [toRemark(why)], 'check its console')),
-    ...unhealthy.map((problem) => stateCauses(problem.subject, 'urgent', 'unhealthy', listProblemCauses(problem))),
+    ...unreachableNodes.map(({ node, why }) =>
+      stateCauses(toMachineRef(node, state), 'urgent', 'silent', [toRemark(why)], 'check its console'),
+    ),
+    ...unhealthy.map((problem) => stateCauses(toMachineRef(problem.subject, state), 'urgent', 'unhealthy', listProblemCauses(problem))),
     ...unresponsive.map((problem) =>
-      stateCauses(problem.subject, 'important', 'silent', listProblemCauses(problem), 'check that it works'),
+      stateCauses(toMachineRef(problem.subject, state), 'important', 'silent', listProblemCauses(problem), 'check that it works'),
     ),
     ...displacedGuests
       .filter((guest) => !needsNoAction(guest) && !temporaryChanges.some((change) => 'vmid' in change && change.vmid === guest.vmid))
       .map((guest) =>
-        stateCauses(guest.title, 'important', guest.stopped === true ? 'down' : 'displaced', [
+        stateCauses(toMachineRef(guest.title, state), 'important', guest.stopped === true ? 'down' : 'displaced', [
           toRemark(`it is ${formatUnexpectedGuestState(guest)}`),
         ]),
       ),
@@ -229,20 +233,28 @@ function listUnfinishedWork(state: RunState): readonly MachineStatement[] {
         const failure = state.guestRollback?.title === turn.machine ? 'failedAfterRollback' : 'failed';
         const condition = hasTurnFailed(turn) ? failure : wasTurnSkipped(turn, state) ? 'skipped' : 'unfinished';
         const mayBeDown = turn.failed === true && (turn.packages > 0 || turn.rebooted) && !wasRolledBack(turn.machine, state);
-        return stateCauses(turn.machine, mayBeDown ? 'urgent' : 'important', condition, listRemainingCauses(turn));
+        return stateCauses(toMachineRef(turn.machine, state), mayBeDown ? 'urgent' : 'important', condition, listRemainingCauses(turn));
       }),
-    ...(state.unfinished ?? []).map((turn) => stateCauses(turn.machine, 'important', 'unfinished', listCauses(turn))),
+    ...(state.unfinished ?? []).map((turn) => stateCauses(toMachineRef(turn.machine, state), 'important', 'unfinished', listCauses(turn))),
     ...listSkippedMachines(state)
       .filter((skip) => state.manualNode === undefined && !isSkippedAsUpToDate(skip) && skip.awaitsNextRestart !== true)
       .filter((skip) => !isSkipExpected(skip) || [skip.onlyNeedsRestart, skip.lacksApproval, skip.isOnHold].includes(true))
-      .map((skip) => stateCauses(skip.subject, isSkipExpected(skip) ? 'minor' : 'important', 'skipped', listSkipCauses(skip), skip.remedy)),
+      .map((skip) =>
+        stateCauses(
+          toMachineRef(skip.subject, state),
+          isSkipExpected(skip) ? 'minor' : 'important',
+          'skipped',
+          listSkipCauses(skip),
+          skip.remedy,
+        ),
+      ),
   ];
 }
 
-function describeFinalCheck({ after }: RunState): readonly Paragraph[] {
+function describeFinalCheck({ after, identities }: RunState): readonly Paragraph[] {
   const onBadQemu = after?.isQemuRolledBack === true ? after.oldQemu.map(({ title }) => title) : [];
   return [
-    ...describeMachines('important', onBadQemu, 'must be shut down and started to leave the bad QEMU'),
+    ...describeMachines('important', toMachineRefs(onBadQemu, { identities }), 'must be shut down and started to leave the bad QEMU'),
     ...(after?.uncheckedReason === undefined
       ? []
       : [buildParagraph('important', 'Some guests could not be checked', [after.uncheckedReason], cmd`proxroll check`)]),
@@ -253,7 +265,9 @@ function describeFinalCheck({ after }: RunState): readonly Paragraph[] {
 function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindings: boolean): readonly string[] {
   const { phase, rollback, guestRollback, manualNode, lastAtMs } = state;
   if (guestRollback !== undefined && wasRolledBack(guestRollback.title, state))
-    return [`${getShortName(guestRollback.title)} was rolled back to its state of ${formatPastTime(guestRollback.snapshotAtMs, lastAtMs)}`];
+    return [
+      `${getShortName(toMachineRef(guestRollback.title, state))} was rolled back to its state of ${formatPastTime(guestRollback.snapshotAtMs, lastAtMs)}`,
+    ];
   if (phase !== 'finished' && (rollback ?? manualNode) !== undefined) return [];
   if (rollback !== undefined) return [`${rollback.node} was rolled back to ${formatRollbackTarget(rollback)}`];
   if (manualNode !== undefined) return [formatDrainOutcome(state) ?? ''];
@@ -263,7 +277,9 @@ function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindi
     const [one, many] = machines.every(({ done }) => done !== undefined && ranOnlyUpdateCommand(done) && done.hasNewerUpdates !== true)
       ? ['ran its update command without trouble', 'ran their update commands without trouble']
       : [`was ${verb}`, `were ${verb}`];
-    return second === undefined ? `${getShortName(first?.machine ?? '')} ${one}` : `${formatMachineCounts(machines)} ${many}`;
+    return second === undefined
+      ? `${getShortName(toMachineRef(first?.machine ?? '', state))} ${one}`
+      : `${formatMachineCounts(machines)} ${many}`;
   });
   if (clauses.length > 0) return [formatList(clauses)];
   if (hasFindings) return [];

@@ -5,8 +5,8 @@ import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { formatList } from '../../model/text/format.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
 import { punctuate, toInstructions, toSentence } from '../../model/text/sentences.ts';
-import { getShortName } from '../../report/status/problem-text.ts';
 import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
+import { type MachineRef, getShortName } from '../../model/guests/guest-identities.ts';
 
 /** A subject or a push names this many machines of a group. */
 const maxNames = 3;
@@ -28,8 +28,11 @@ export function omitDestructiveAlternatives(paragraph: Paragraph): Paragraph {
 }
 
 /** Says the same of several machines, or nothing if there are none. */
-export function describeMachines(level: ParagraphLevel, titles: readonly string[], singular: string, plural = singular): Paragraph[] {
-  const names = [...new Set(titles)].map(getShortName);
+export function describeMachines(level: ParagraphLevel, machines: readonly MachineRef[], singular: string, plural = singular): Paragraph[] {
+  return describeAlike(level, [...new Map(machines.map((one) => [one.machine, getShortName(one)])).values()], singular, plural);
+}
+
+export function describeAlike(level: ParagraphLevel, names: readonly string[], singular: string, plural = singular): Paragraph[] {
   if (names.length === 0) return [];
   const predicate = names.length === 1 ? singular : plural;
   const fullHeadline = `${formatList(names)} ${predicate}`;

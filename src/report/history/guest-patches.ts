@@ -3,7 +3,6 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 import { judgeTurn } from '../../engine/outcome/turn-result.ts';
 import { getInstalledPackages, listRebootedMachines, wasRolledBack } from '../../engine/turns/machine-changes.ts';
 import { findDoubt, hasUpdateCommandChangedNothing } from '../../engine/turns/remaining-work.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isSecurityUpdate, type PackageChange } from '../../model/packages/package-set.ts';
 import { isSameGuest, type GuestFingerprint } from '../../model/records/guest-fingerprint.ts';
@@ -13,6 +12,7 @@ import { createColourizer } from '../terminal/terminal.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatPackageChanges } from './node-history.ts';
+import { findGuestIdentity } from '../../model/guests/guest-identities.ts';
 
 export const guestPatchResults = ['verified', 'doubtful', 'failed', 'unverified', 'rolled-back', 'taken-back'] as const;
 export type GuestPatchResult = (typeof guestPatchResults)[number];
@@ -42,7 +42,7 @@ export interface GuestPatch {
 /** Without a `uid`, a journal cannot tell a renamed guest from an earlier one with its VMID, so both count. */
 export function findGuestPatch(state: RunState, guest: GuestFingerprint): GuestPatch | undefined {
   const turn = state.plan?.machines?.find(({ machine, steps }) => {
-    const planned = parseGuestTitle(machine);
+    const planned = findGuestIdentity(machine, state);
     return (
       planned !== undefined && isSameGuest(guest, { kind: planned.kind, vmid: planned.vmid, ...omitUndefined({ uid: steps[0]?.guestUid }) })
     );

@@ -1,14 +1,15 @@
 /** Lists what runs have changed on each machine, who is responsible, and which of it was taken back. */
 import { getCopyKind } from '../../model/records/rollback-snapshots.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { PackageChange } from '../../model/packages/package-set.ts';
 import { formatRollbackTarget } from '../../model/run/rollback.ts';
 import { getRunAudit, type RunAudit } from '../run-report/audit-lines.ts';
 import { findMachinePatch, type GuestPatch } from './guest-patches.ts';
+import { findGuestIdentity, getMachineKey } from '../../model/guests/guest-identities.ts';
 
 export interface MachineUpdate extends Omit<GuestPatch, 'packages'>, RunAudit {
+  readonly vmid?: number;
   readonly guestUid?: string;
   readonly isScheduled: boolean;
   readonly installed: readonly PackageChange[];
@@ -24,12 +25,6 @@ export interface RecordedUpdate {
   readonly takesBack?: { readonly runs: readonly string[]; readonly downgrades: readonly PackageChange[]; readonly kernel?: string };
 }
 
-/** A guest keeps its key when it is renamed. */
-export function getMachineKey(title: string): string {
-  const guest = parseGuestTitle(title);
-  return guest === undefined ? title : `${guest.kind}/${guest.vmid}`;
-}
-
 export function listRecordedUpdates(state: RunState): readonly RecordedUpdate[] {
   const machines = new Set([...state.steps.values(), ...state.droppedSteps].map(({ step }) => step.machine));
   return [...machines].flatMap((machine) => {
@@ -43,7 +38,7 @@ function toRecordedUpdate({ packages, ...patch }: GuestPatch, state: RunState): 
   const guestUid = state.plan?.machines?.find(({ machine }) => machine === patch.machine)?.steps[0]?.guestUid;
   const update: MachineUpdate = {
     ...patch,
-    ...omitUndefined({ guestUid }),
+    ...omitUndefined({ vmid: findGuestIdentity(patch.machine, state)?.vmid, guestUid }),
     ...getRunAudit(state),
     isScheduled: state.trigger === 'timer',
     installed: [],
@@ -69,10 +64,10 @@ function toRecordedUpdate({ packages, ...patch }: GuestPatch, state: RunState): 
 /** @param recorded - Oldest first. A rollback affects only the updates before it. */
 export function applyRollbacks(recorded: readonly RecordedUpdate[]): readonly MachineUpdate[] {
   const rollbacks = recorded.flatMap(({ update, takesBack }, index) =>
-    takesBack === undefined ? [] : [{ ...takesBack, index, key: getMachineKey(update.machine) }],
+    takesBack === undefined ? [] : [{ ...takesBack, index, key: getMachineKey(update) }],
   );
   return recorded.map(({ update }, index) => {
-    const later = rollbacks.filter((rollback) => rollback.index > index && rollback.key === getMachineKey(update.machine));
+    const later = rollbacks.filter((rollback) => rollback.index > index && rollback.key === getMachineKey(update));
     const isTakenBack = ({ name, to }: PackageChange): boolean =>
       later.some(
         ({ runs, downgrades, kernel }) =>

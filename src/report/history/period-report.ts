@@ -2,13 +2,14 @@
  * Builds the report of an audit period, as things stood at its end. The updates come from the journals. The times of security fixes come from
  * the inventory, so they include the fixes that somebody else has installed.
  */
-import type { Inventory, InventoryRow, SeenFix } from '../../model/inventory/inventory.ts';
+import { type Inventory, type InventoryRow, type SeenFix, getRowMachine } from '../../model/inventory/inventory.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { DismissalRecord } from '../../model/records/dismissal.ts';
-import { applyRollbacks, getMachineKey, type MachineUpdate, type RecordedUpdate } from './machine-updates.ts';
+import { applyRollbacks, type MachineUpdate, type RecordedUpdate } from './machine-updates.ts';
 import { getCoverage, type Coverage } from '../../model/inventory/machine-summary.ts';
 import { hasSupportEnded } from '../../model/inventory/status.ts';
+import { getMachineKey } from '../../model/guests/guest-identities.ts';
 
 export interface PeriodReport {
   readonly sinceMs: number;
@@ -96,9 +97,11 @@ interface MachineGroup {
 
 /** Follows each machine back in time, so that it keeps the updates under its former names. */
 function groupByMachine(rows: readonly InventoryRow[], updates: readonly MachineUpdate[]): readonly MachineGroup[] {
-  const groups = new Map<string, MachineGroup[]>(rows.map((row) => [getMachineKey(row.title), [{ machine: row.title, row, updates: [] }]]));
+  const groups = new Map<string, MachineGroup[]>(
+    rows.map((row) => [getMachineKey(getRowMachine(row)), [{ machine: row.title, row, updates: [] }]]),
+  );
   for (const update of [...updates].reverse()) {
-    const key = getMachineKey(update.machine);
+    const key = getMachineKey(update);
     const candidates = groups.get(key) ?? [];
     const group = candidates.find((candidate) => isUpdateOf(candidate, update));
     if (group === undefined) groups.set(key, [...candidates, { machine: update.machine, updates: [update] }]);

@@ -3,8 +3,8 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 import { getRunOutcome, hasTurnFailed } from '../../engine/outcome/outcome.ts';
 import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import { formatList, pluralize } from '../../model/text/format.ts';
-import { applyRollbacks, getMachineKey, listRecordedUpdates } from './machine-updates.ts';
-import { getShortName } from '../status/problem-text.ts';
+import { applyRollbacks, listRecordedUpdates } from './machine-updates.ts';
+import { toMachineRef, getMachineKey, getShortName } from '../../model/guests/guest-identities.ts';
 
 /**
  * Returns one line, unless no run is routine.
@@ -18,7 +18,7 @@ export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunS
   const updates = applyRollbacks(week.flatMap(listRecordedUpdates)).filter((update) => runs.some(({ run }) => run === update.run));
   const installed = updates.flatMap((update) => update.installed);
   const security = installed.filter(isSecurityUpdate).length;
-  const machines = new Set(updates.flatMap((update) => (update.installed.length === 0 ? [] : getMachineKey(update.machine))));
+  const machines = new Set(updates.flatMap((update) => (update.installed.length === 0 ? [] : getMachineKey(update))));
   const commands = updates.filter(({ ranUpdateCommand }) => ranUpdateCommand).length;
   const rollbacks = updates.filter(({ result, rolledBack }) => result === 'rolled-back' || rolledBack.length > 0).length;
   const incomplete = runs.filter((state) => getRunOutcome(state) !== 'finished').length;
@@ -36,7 +36,9 @@ export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunS
     ...(rollbacks === 0 ? [] : [pluralize(rollbacks, 'rollback')]),
     ...(incomplete === 0 ? [] : [pluralize(incomplete, 'incomplete run')]),
   ];
-  const failed = new Set(runs.flatMap(({ nodesDone }) => nodesDone.filter(hasTurnFailed).map(({ machine }) => getShortName(machine))));
+  const failed = new Set(
+    runs.flatMap((run) => run.nodesDone.filter(hasTurnFailed).map(({ machine }) => getShortName(toMachineRef(machine, run)))),
+  );
   const names = failed.size === 0 ? '' : ` for ${failed.size > 3 ? `${failed.size} machines` : formatList([...failed])}`;
   const remark = `, with ${formatList(trouble)}${names}${isAllSolved ? '. That has been resolved' : ''}`;
   return `In the last 7 days, ${pluralize(runs.length, 'other run')} ${formatList(work)}${trouble.length === 0 ? '' : remark}.`;

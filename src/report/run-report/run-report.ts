@@ -39,8 +39,9 @@ import type { RunTargets } from '../../model/plan/targets.ts';
 import { getInstalledPackages, hasRunChangedAnything } from '../../engine/turns/machine-changes.ts';
 import { readTurn } from '../../engine/turns/turn-state.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
+import type { GuestIdentities } from '../../model/guests/guest-identities.ts';
 
-export interface RunReport extends RunAudit {
+export interface RunReport extends RunAudit, GuestIdentities {
   /** The format version is incremented when the meaning of a field changes. */
   readonly format: 1;
   readonly run: string;
@@ -182,6 +183,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     run: state.run,
     cluster: state.cluster,
     node: state.node,
+    ...omitUndefined({ identities: state.identities }),
     version: state.version,
     phase: state.phase,
     outcome: getRunOutcome(state),

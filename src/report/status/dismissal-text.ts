@@ -4,10 +4,12 @@ import { omitRepeatedProblems, type MachineProblem } from '../../model/records/o
 import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import { toSentence } from '../../model/text/sentences.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
-import { describeProblem, getShortName, type ProblemText } from './problem-text.ts';
+import { describeProblem, type ProblemText } from './problem-text.ts';
+import { getShortName } from '../../model/guests/guest-identities.ts';
 
 export interface DismissalResult {
   readonly machine: string;
+  readonly vmid?: number;
   /** False if there was nothing to dismiss, or to undo. */
   readonly isChanged: boolean;
   /** True if a doubt about its update has ended. */
@@ -24,14 +26,14 @@ export function describeDismissal({ by, reason, atMs, untilMs }: DismissalNote):
 /** Words a problem for the views, which unlike the messages also show what has been dismissed. */
 export function describeShownProblem(problem: MachineProblem, nowMs: number): ProblemText {
   const text = describeProblem(problem, nowMs);
-  const { machine, dismissal, facts } = problem;
+  const { dismissal, facts } = problem;
   if (dismissal === undefined) return text;
-  const headline = facts?.isChoice === true ? `${getShortName(machine)} lacks security fixes` : text.headline;
+  const headline = facts?.isChoice === true ? `${getShortName(problem)} lacks security fixes` : text.headline;
   return { ...text, headline: `${headline} (dismissed)`, details: [...text.details, toSentence(describeDismissal(dismissal))] };
 }
 
 export function describeDismissalResult(
-  { machine, isChanged, isAccepted, problems }: DismissalResult,
+  { machine, vmid, isChanged, isAccepted, problems }: DismissalResult,
   untilMs?: number,
 ): readonly string[] {
   if (!isChanged) return [`${machine} has nothing to dismiss.`];
@@ -46,7 +48,7 @@ export function describeDismissalResult(
       ? []
       : ['It still counts as damaged, and any copy from before stays. To give that state up, run:', `    ${accept}`]),
     'To undo the dismissal, run:',
-    `    ${formatDismissCommand([machine])} --undo`,
+    `    ${formatDismissCommand([{ machine, vmid }])} --undo`,
   ];
 }
 

@@ -7,7 +7,8 @@ import { createColourizer } from '../terminal/terminal.ts';
 import { wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import { describeShownProblem } from './dismissal-text.ts';
 import { formatPastTime } from './past-times.ts';
-import { getShortName, type ProblemText, type Urgency } from './problem-text.ts';
+import type { ProblemText, Urgency } from './problem-text.ts';
+import { getShortName } from '../../model/guests/guest-identities.ts';
 
 interface ProblemGroup extends ProblemText {
   readonly first: MachineProblem;
@@ -46,7 +47,7 @@ function groupProblems(problems: readonly MachineProblem[], nowMs: number): read
     const key = JSON.stringify([problem.kind, problem.isUnwatched, text.details, text.advice, text.urgency === 'none' || problem.machine]);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, { ...text, first: problem, others: [] });
-    else group.others.push(getShortName(problem.machine));
+    else group.others.push(getShortName(problem));
   }
   return [...groups.values()].sort((a, b) => urgencies.indexOf(a.urgency) - urgencies.indexOf(b.urgency));
 }

@@ -1,6 +1,4 @@
 /** Words a machine's problem for somebody who has just woken up. `status`, the web UI and the messages all show this text. */
-import { parseGuestTitle } from '../../model/guests/guest-title.ts';
-import { isHookRecordTitle } from '../../model/hooks/hook.ts';
 import { needsNothing, worksAfterRollback, type MachineProblem, type ProblemFacts } from '../../model/records/open-problems.ts';
 import { formatGuestRollbackCommand } from '../../model/run/guest-rollback.ts';
 import { continuesAction, type AdviceStep } from '../../model/text/advice-steps.ts';
@@ -8,8 +6,9 @@ import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
 import { formatList } from '../../model/text/format.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { omitFurtherFetchErrors, toInstructions, toSentence } from '../../model/text/sentences.ts';
+import { toInstructions, toSentence } from '../../model/text/sentences.ts';
 import { formatPastDate, formatPastPeriod, formatPastTime } from './past-times.ts';
+import { getShortName } from '../../model/guests/guest-identities.ts';
 
 /** A machine that `waits` may well work, but only a person can end its problem. With `none`, nobody has to hurry. */
 export type Urgency = 'down' | 'waits' | 'none';
@@ -37,7 +36,7 @@ const lastingMs = 3 * 86_400_000;
 
 export function describeProblem(problem: MachineProblem, nowMs: number): ProblemText {
   const [condition, urgency] = judgeCondition(problem, grammar[0]);
-  const { machine, kind, isUnwatched, facts = {} } = problem;
+  const { kind, isUnwatched, facts = {} } = problem;
   const isSkippedReboot = kind === 'unpatched' && facts.rebootObstacle !== undefined;
   const causes = isSkippedReboot ? listObstacleEvidence(facts) : [describeCause(problem)];
   const clauses = [
@@ -49,20 +48,15 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
     kind === 'damage' && facts.rollbackLimit,
     ...describeFailedRollback(facts),
   ].flatMap((text) => text || []);
-  const advice = addRetryAdvice(chooseAdvice(problem, nowMs), problem).map((step) => endWaiting(step, problem, nowMs));
+  const advice = addRetryAdvice(chooseAdvice(problem, nowMs), problem);
   return {
-    headline: `${getShortName(machine)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
+    headline: `${getShortName(problem)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
     predicates: [condition, judgeCondition(problem, grammar[1])[0]],
     clauses,
     details: clauses.map(toSentence),
     advice: toInstructions(isSkippedReboot ? [...advice, ...adviseSkippedReboot(problem)] : advice),
     urgency: isUnwatched === true ? 'none' : urgency,
   };
-}
-
-/** Returns `wiki` for `ct 104 (wiki)`. Commands use the VMID, because names need not be unique. */
-export function getShortName(title: string): string {
-  return parseGuestTitle(title)?.name ?? title;
 }
 
 /** The forms of the verbs and the pronoun for one machine, and for several. */
@@ -73,7 +67,7 @@ const grammar = [
 type Grammar = (typeof grammar)[number];
 
 function judgeCondition(problem: MachineProblem, forms: Grammar): readonly [string, Urgency] {
-  const { machine, kind, facts = {} } = problem;
+  const { kind, facts = {} } = problem;
   const { is, was, has, needs, its } = forms;
   switch (kind) {
     case 'damage':
@@ -81,7 +75,7 @@ function judgeCondition(problem: MachineProblem, forms: Grammar): readonly [stri
     case 'worse':
       return [`${has} got worse on ${its} new kernel`, 'waits'];
     case 'failure':
-      if (isHookRecordTitle(machine)) return [`${has} failed`, 'waits'];
+      if (facts.isHook === true) return [`${has} failed`, 'waits'];
       if (facts.code === 'certificate.failed') return [`${was} not renewed`, 'none'];
       if (facts.isUnchanged === true) return [`${was} not patched`, 'none'];
       if (facts.code === 'hook.failed' && facts.rollback === undefined) return [`${has} a hook that failed`, 'none'];
@@ -172,7 +166,7 @@ function quote(evidence: string): string {
 }
 
 function shorten(evidence: string): string {
-  return toSingleLine(omitFurtherFetchErrors(evidence), maxEvidenceLength).replace(/,? \S{0,30}\u2026$/, '…');
+  return toSingleLine(evidence, maxEvidenceLength).replace(/,? \S{0,30}\u2026$/, '…');
 }
 
 function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowMs: number): string | undefined {
@@ -251,13 +245,6 @@ function describeLeftOutUpdate({ rollback }: ProblemFacts): string {
   return rollback?.hasSecurityFix === true
     ? 'that update is a security fix, which later runs leave out for now. You need not act, but you get a weekly reminder until they have installed it or a newer version'
     : 'later runs leave that update out for now, so it needs nothing from you';
-}
-
-/** Advice to wait and see is stored on a problem's first night, and is wrong once it has lasted. */
-function endWaiting(step: AdviceStep, { sinceMs }: MachineProblem, nowMs: number): AdviceStep {
-  if (nowMs - sinceMs < lastingMs) return step;
-  const urge = `this has lasted since ${formatPastDate(sinceMs, nowMs)}, and needs you; `;
-  return { ...step, text: step.text.replace(/^(?:later runs try again; )?if this lasts, /, urge) };
 }
 
 /** Says what becomes of a missing fix. A machine that is damaged needs its repair first. */

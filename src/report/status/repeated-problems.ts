@@ -1,6 +1,8 @@
 /** Finds what a run or a schedule would repeat below the open problems. This only affects the layout: JSON and reports have it all. */
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { isUnhealthyAtEnd } from '../../engine/outcome/outcome.ts';
 
 /** Returns true if an open problem describes how the machine's turn in this run has ended. */
 export function isTurnReported(problems: readonly MachineProblem[], subject: string, run: string): boolean {
@@ -12,13 +14,18 @@ export function isSkipReported(problems: readonly MachineProblem[], subject: str
   return problems.some(({ machine, kind }) => machine === subject && (kind === 'failure' || kind === 'unpatched'));
 }
 
-/** A machine with an open problem can have other warnings, so only those that share its words are repetitions. */
-export function isNoteReported(problems: readonly MachineProblem[], subject: string, warning: RichText): boolean {
-  const note = String(warning);
-  const toCause = (text: string): string => text.replace(`${subject} `, '').replace(/^it /, '');
-  return problems.some(
-    ({ machine, summary, evidence = '' }) =>
-      machine === subject &&
-      (summary.includes(toCause(note)) || note.includes(toCause(summary)) || (evidence !== '' && note.includes(evidence))),
-  );
+/** A machine with an open problem can have other notes, so only the very cause that the problem stores is a repetition. */
+export function isNoteReported(problems: readonly MachineProblem[], subject: string, note: RichText): boolean {
+  return problems.some(({ machine, summary, facts }) => machine === subject && [summary, facts?.headline].includes(String(note)));
+}
+
+/** A doubt, remaining work and a failed final check become the problem of their machine when the run ends. */
+export function hasProblemFromRun(problems: readonly MachineProblem[], subject: string, run: string): boolean {
+  return problems.some((problem) => problem.machine === subject && problem.run === run);
+}
+
+export function isWarningReported(problems: readonly MachineProblem[], warning: RunState['warnings'][number], state: RunState): boolean {
+  const { subject, headline, isDoubt, isRemainingWork } = warning;
+  const isPartOfResult = (isDoubt ?? isRemainingWork) === true || isUnhealthyAtEnd(subject, state);
+  return isNoteReported(problems, subject, headline) || (isPartOfResult && hasProblemFromRun(problems, subject, state.run));
 }

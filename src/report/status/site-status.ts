@@ -18,9 +18,10 @@ import { formatVerdict, type SiteVerdict } from '../updates/verdict.ts';
 import type { SiteAttention } from './attention.ts';
 import { formatPastTime } from './past-times.ts';
 import { formatProblemList } from './problem-list.ts';
-import { getShortName } from './problem-text.ts';
 import { formatRunStatus, getRunStatusColour } from './status.ts';
 import { formatTemporaryChanges } from './temporary-changes.ts';
+import { getRowMachine } from '../../model/inventory/inventory.ts';
+import { toMachineRef, getShortName } from '../../model/guests/guest-identities.ts';
 
 export interface SiteStatus {
   readonly attention: SiteAttention;
@@ -95,7 +96,7 @@ function listInventoryNotes({ inventory, attention: { assessment, unchecked } }:
   const rows = (assessment?.rows ?? []).filter(
     ({ summary: { level }, problems: own = [] }) => own.length === 0 && (needsAttention(level) || level === 'unknown'),
   );
-  const describe = ({ row, summary }: SummarizedRow): string => `${getShortName(row.title)} (${summary.reason ?? summary.label})`;
+  const describe = ({ row, summary }: SummarizedRow): string => `${getShortName(getRowMachine(row))} (${summary.reason ?? summary.label})`;
   return [
     ...(rows.length === 0 ? [] : [rich`Check ${formatShortList(rows.map(describe))}: ${cmd`proxroll updates`}`]),
     ...(unchecked === undefined ? [] : [`${unchecked}.`]),
@@ -109,7 +110,9 @@ function formatLastRun({ run, runSummary, problems }: SiteStatus, nowMs: number,
     ...(run.unfinished ?? []).map(({ machine }) => machine),
     ...run.warnings.map(({ subject }) => subject),
   ]);
-  const names = [...noted].filter((subject) => problems.every(({ machine }) => machine !== subject)).map(getShortName);
+  const names = [...noted]
+    .filter((subject) => problems.every(({ machine }) => machine !== subject))
+    .map((subject) => getShortName(toMachineRef(subject, run)));
   // A schedule gives the advice for its own postponed run.
   const advice = run.schedule === undefined ? run.postponed?.advice : undefined;
   return [

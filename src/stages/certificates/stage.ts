@@ -79,10 +79,10 @@ async function readCertificateState(
     const [served, rootPem] = await Promise.all([fetchServedCertificates(target, runtime.ports.net), readRoot()]);
     return { target, served, roots: rootPem === undefined ? undefined : parseCertificateChain(rootPem) };
   } catch (error) {
-    if (error instanceof CertificateTargetError) return { why: error.why, remedy: error.advice };
+    if (error instanceof CertificateTargetError) return { blocker: 'unreadable', why: error.why, remedy: error.advice };
     if (error instanceof WebServiceError) return webServiceErrorToSkipReason(error);
     if (error instanceof ShellError || error instanceof CommandFailedError || error instanceof UnparsableOutputError)
-      return { why: error.message };
+      return { blocker: 'unreadable', why: error.message };
     throw error;
   }
 }
@@ -95,6 +95,7 @@ function planCertificate(
 ): PlannedMachine | SkipReason {
   if (target.unconfiguredNames.length > 0)
     return {
+      blocker: 'settings',
       why: `the current certificate is also used for ${target.unconfiguredNames.join(', ')}, which the new one would not cover`,
       remedy: `list all host names of the certificate in certificates.${certificate}.names`,
     };
@@ -104,6 +105,7 @@ function planCertificate(
   const [root] = roots ?? [];
   if (root !== undefined && roots?.every(({ validUntilMs: untilMs }) => untilMs <= nowMs) === true)
     return {
+      blocker: 'authority',
       why: `the CA ${root.subject} expired on ${formatIsoDay(root.validUntilMs)}, so clients reject every certificate it signs`,
       remedy: 'create a new CA and install it on your clients',
     };
@@ -140,6 +142,7 @@ function planCertificate(
   const unwanted = findUnconfiguredCertificateNames(installed?.names ?? [], settings.names);
   if (unwanted.length > 0)
     return {
+      blocker: 'settings',
       why: `the certificate also covers ${unwanted.join(', ')}, which the configuration does not list`,
       remedy: rich`add the names to certificates.${certificate}.names, or replace the certificate now: ${cmd`proxroll run --stage certificates --renew`}`,
     };
@@ -149,6 +152,7 @@ function planCertificate(
     earliestIssuer.validUntilMs < Math.min(installed?.validUntilMs ?? 0, nowMs + caExpiryWarningMs)
   )
     return {
+      blocker: 'authority',
       why: `the CA ${earliestIssuer.subject} expires on ${formatIsoDay(earliestIssuer.validUntilMs)}, after which clients will reject this certificate`,
       remedy: 'create a new CA before that date and install it on your clients',
     };

@@ -6,6 +6,7 @@ import type { QueryResult } from '../../model/query-result.ts';
 import type { RunContext } from '../../engine/context/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 import { rich } from '../../model/text/rich-text.ts';
+import { findGuestIdentity } from '../../model/guests/guest-identities.ts';
 
 /**
  * Pauses the run if an administrator has put the machine on hold with a hold file.
@@ -22,6 +23,6 @@ export function assertMachineNotOnHold(node: string, files: QueryResult<readonly
   throw new PauseError('check.blocked', {
     headline: `${node} was put on hold while it was being patched`,
     evidence: `${path}${words === '' ? ' exists' : ` says: ${words}`}`,
-    advice: (retry) => rich`${formatReleaseHoldHint(node, path)}; then: ${retry}`,
+    advice: (retry) => rich`${formatReleaseHoldHint(node, path, findGuestIdentity(node, context.state())?.vmid)}; then: ${retry}`,
   });
 }

@@ -90,24 +90,27 @@ function resolveNode(
       remedy: `remove it from exporters, or remove ${locateNodeSetting(config, name, 'patch')}`,
       isExpected: true,
     };
-  if (!host.answered) return { title: name, why: `cannot connect: ${host.why}` };
+  if (!host.answered) return { title: name, blocker: 'unreadable', why: `cannot connect: ${host.why}` };
   return { title: name, name, host: buildNodeConnectionTarget({ name, address }, ownNode), holdPaths: config.hold_paths };
 }
 
 function explainUnknownHost(reference: string, config: Config, { nodes }: ClusterInventory): SkipReason {
   if (listUnifiControllers(config).some(([name]) => name === reference))
     return {
+      blocker: 'settings',
       why: 'this is a network controller, which cannot run an exporter',
       remedy: 'remove it from the exporters section of the configuration',
     };
   if (/^\d+$/.test(reference))
     return {
+      blocker: 'settings',
       why: 'no guest with this VMID is configured for patching',
       remedy: `add it to the configuration first: guests.patch: { ${reference}: NAME }`,
     };
   const names = [...nodes.map(({ name }) => name), ...listConfiguredMachines(config).map(([name]) => name)];
   const suggestion = findClosestMatch(reference, names);
   return {
+    blocker: 'settings',
     why: 'there is no node or machine with this name',
     remedy: suggestion === undefined ? `use one of these names: ${names.join(', ')}` : `did you mean ${suggestion}?`,
   };

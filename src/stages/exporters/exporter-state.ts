@@ -234,10 +234,12 @@ function resolveListenAddress(kind: ExporterName, text: string, ownAddresses: re
   const addressList = ownAddresses.length === 0 ? 'none except loopback' : ownAddresses.join(', ');
   if (isIP(at) === 0)
     return {
+      blocker: 'settings',
       why: `the machine has no address in ${at}, the subnet set in ${where}; its addresses are: ${addressList}`,
       remedy: `correct ${where}`,
     };
   return {
+    blocker: 'settings',
     why: `${at} from ${where} is not an address of this machine; its addresses are: ${addressList}`,
     remedy: `specify a subnet instead of a single address, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
   };

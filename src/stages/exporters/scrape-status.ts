@@ -74,13 +74,19 @@ export function findPrometheusScrapeProblem(endpoint: ExporterEndpoint, targets:
   const socket = formatSocketAddress(addresses[0] ?? endpoint.name, port);
   if (first === undefined)
     return {
+      blocker: 'scrape',
       why: `Prometheus has no scrape target for ${socket}`,
       remedy: `add this to scrape_configs and reload Prometheus: - { job_name: ${kind}, static_configs: [{ targets: ['${socket}'] }] }`,
     };
   if (first.health === 'unknown')
-    return { why: 'Prometheus has not scraped the exporter yet', remedy: rich`check again in a few minutes: ${cmd`proxroll plan`}` };
+    return {
+      blocker: 'scrape',
+      why: 'Prometheus has not scraped the exporter yet',
+      remedy: rich`check again in a few minutes: ${cmd`proxroll plan`}`,
+    };
   const lastError = first.lastError === '' ? 'no error was reported' : first.lastError;
   return {
+    blocker: 'scrape',
     why: `Prometheus cannot scrape the exporter: ${lastError}`,
     remedy: rich`check that no firewall blocks Prometheus, and run this on the exporter's machine: ${cmd`systemctl status ${getExporterPackageName(kind)}`}`,
   };
@@ -96,11 +102,11 @@ export async function readPrometheusTargets({ config, logins, ports }: Runtime):
   const settings = getPrometheusConfig(config);
   const login = logins?.['prometheus'];
   if (settings === undefined || login === undefined || 'key' in login || 'user' in login)
-    return { why: 'the credentials for Prometheus cannot be read', remedy: cmd`proxroll config check` };
+    return { blocker: 'login', why: 'the credentials for Prometheus cannot be read', remedy: cmd`proxroll config check` };
   try {
     return { server: settings.server, all: await fetchPrometheusTargets({ server: settings.server, ...login }, ports.http) };
   } catch (error) {
     if (!(error instanceof WebServiceError)) throw error;
-    return { why: `cannot check whether Prometheus scrapes the exporter: ${error.message}`, remedy: error.advice };
+    return { blocker: 'unreadable', why: `cannot check whether Prometheus scrapes the exporter: ${error.message}`, remedy: error.advice };
   }
 }

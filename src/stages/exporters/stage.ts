@@ -91,7 +91,7 @@ async function discoverExporter(
       hold: holdFilesQuery(exporterHost.holdPaths),
       ...exporterInstallationQueries(kind),
     });
-    if (!system.known) return { why: `cannot identify the operating system: ${system.why}` };
+    if (!system.known) return { blocker: 'unreadable', why: `cannot identify the operating system: ${system.why}` };
     const { family, name: called } = system.value;
     if (!family.includes('debian'))
       return {
@@ -106,7 +106,7 @@ async function discoverExporter(
         remedy: 'use its built-in monitoring instead',
         isExpected: true,
       };
-    if (!hold.known) return { why: hold.why };
+    if (!hold.known) return { blocker: 'unreadable', why: hold.why };
     const held = findActiveHold(hold.value, ports.clock.now());
     if (held !== 'none')
       return {
@@ -115,14 +115,14 @@ async function discoverExporter(
         isExpected: true,
       };
     const setup = toExporterInstallationState(rest);
-    if (!setup.known) return { why: setup.why };
+    if (!setup.known) return { blocker: 'unreadable', why: setup.why };
     const flags = getDesiredExporterFlags(kind, exporterHost.host.own, config, setup.value);
     if (isReason(flags)) return flags;
     const id = { kind, on: exporterHost.title, name: exporterHost.name, flags };
     const now = await readExporterState(hostShell, id, setup.value);
-    return now.known ? (findBlocker(id, now.value) ?? { exporterHost, id, state: now.value }) : { why: now.why };
+    return now.known ? (findBlocker(id, now.value) ?? { exporterHost, id, state: now.value }) : { blocker: 'unreadable', why: now.why };
   } catch (error) {
-    if (error instanceof ShellError) return { why: `cannot connect: ${error.detail}` };
+    if (error instanceof ShellError) return { blocker: 'unreadable', why: `cannot connect: ${error.detail}` };
     throw error;
   }
 }
@@ -135,11 +135,16 @@ function isReason(found: SkipReason | ExporterRef['flags']): found is SkipReason
 function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefined {
   const { kind, on } = id;
   if (state.service.starts === 'masked')
-    return { why: 'the exporter service is masked', remedy: rich`on ${on}: ${cmd`systemctl unmask ${getExporterPackageName(kind)}`}` };
+    return {
+      blocker: 'state',
+      why: 'the exporter service is masked',
+      remedy: rich`on ${on}: ${cmd`systemctl unmask ${getExporterPackageName(kind)}`}`,
+    };
   const conflict = findExporterPortConflict(id, state);
   return conflict === undefined
     ? undefined
     : {
+        blocker: 'state',
         why: `${formatExporterListenAddress(kind, id.flags, state)} is already in use by ${conflict}`,
         remedy: formatExporterPortConflictHint(kind),
       };

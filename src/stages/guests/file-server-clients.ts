@@ -21,6 +21,7 @@ import { isGuestRestartDeferredToNodeReboot } from '../../engine/turns/turn-step
 import { minutesToMs } from '../../engine/waiting/step-timeouts-and-attempts.ts';
 import { getInterruptionId, isInterruptionAccepted, offerInterruption } from '../../model/run/interruption.ts';
 import { rich } from '../../model/text/rich-text.ts';
+import type { MachineRef } from '../../model/guests/guest-identities.ts';
 
 declare module '../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -79,7 +80,8 @@ async function waitForWriters(step: MachineStep, context: RunContext): Promise<b
   const protocols = getProtocols(step, context);
   const needsIdle = needsIdleServer(step, protocols, context);
   const waitedFor = (context.perRun.serversWaitedFor ??= new Set<string>());
-  if (isInterruptionAccepted(machine, 'clients', context.state()) || (waitedFor.has(machine) && !needsIdle)) return false;
+  const server = { machine, vmid: step.guest?.vmid };
+  if (isInterruptionAccepted(server, 'clients', context.state()) || (waitedFor.has(machine) && !needsIdle)) return false;
   let hasWaited = false;
   const poll = async (): Promise<PollResult<boolean>> => {
     const error = await catchTransientError(() => refreshMachineConnectionTarget(step, context));
@@ -90,7 +92,7 @@ async function waitForWriters(step: MachineStep, context: RunContext): Promise<b
     hasWaited = true;
     const onTimeout = (): boolean => {
       waitedFor.add(machine);
-      if (needsIdle) throw createPostponement(machine, why);
+      if (needsIdle) throw createPostponement(server, why);
       return true;
     };
     return { waitingFor: `a transfer to end: ${why}`, onTimeout };
@@ -101,7 +103,7 @@ async function waitForWriters(step: MachineStep, context: RunContext): Promise<b
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 15_000, createStopError, poll }, context);
 }
 
-function createPostponement(guest: string, why: string): StepPostponedError {
+function createPostponement(guest: MachineRef, why: string): StepPostponedError {
   return new StepPostponedError('reboot.unsafe', {
     headline: why,
     evidence: '',

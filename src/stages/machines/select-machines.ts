@@ -30,6 +30,7 @@ export function selectMachinesToPatch(
       else
         skipped.push({
           subject: name,
+          blocker: 'settings',
           why: `${node} is a node of this cluster, so it is patched with the other nodes instead`,
           remedy: `remove ${configKey} from the configuration`,
         });
@@ -38,6 +39,7 @@ export function selectMachinesToPatch(
     if (!cluster.guests.known) {
       skipped.push({
         subject: name,
+        blocker: 'unreadable',
         why: `cannot locate guest ${vmid}: ${cluster.guests.why}`,
         remedy: rich`fix that, then: ${cmd`proxroll check`}`,
       });
@@ -45,7 +47,12 @@ export function selectMachinesToPatch(
     }
     const guest = cluster.guests.value.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
-      skipped.push({ subject: name, why: `no guest in this cluster has VMID ${vmid}`, remedy: `correct ${configKey}` });
+      skipped.push({
+        subject: name,
+        blocker: 'settings',
+        why: `no guest in this cluster has VMID ${vmid}`,
+        remedy: `correct ${configKey}`,
+      });
       continue;
     }
     const machine = guestToMachine(guest, config);

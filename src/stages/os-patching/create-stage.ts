@@ -251,6 +251,7 @@ export function createOsPatchingStage(
         : {
             code: 'turn.skipped',
             headline: why,
+            blocker: 'settings',
             advice: rich`to plan it again: ${cmd`proxroll ${formatCommandWithScope('run', context.state())}`}`,
           };
     },
@@ -426,6 +427,7 @@ function addSkippedRestart(reason: SkipReason, restart: SkipReason | undefined):
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {
     why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but both this machine and ${by} have that address, so it is unclear which one serves them`,
+    blocker: 'dependency',
     remedy: `in the configuration, assign the address to the machine that serves those disks: machines.NAME.host: ${address}`,
   };
 }

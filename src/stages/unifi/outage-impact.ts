@@ -39,6 +39,7 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
     return {
       nodes: [],
       blocker: {
+        blocker: 'unreadable',
         why: `cannot tell which nodes are connected to the device: ${nodes.why}`,
         remedy: rich`fix the reported error, then run ${cmd`proxroll check`}`,
       },
@@ -81,6 +82,7 @@ function explainUnlistedLinks(nodes: readonly NodeNetworkLinks[], { wired }: Net
   const unlisted = nodes.filter(({ links }) => links.some((mac) => mac !== undefined && !wired.some((client) => client.mac === mac)));
   const names = unlisted.map(({ name }) => name).join(', ');
   return {
+    blocker: 'quorum',
     why: `the cluster might lose quorum: the controller does not show where a corosync link of ${names} is plugged in`,
     // A link on other equipment never appears in the client list, so waiting helps only in the second case.
     remedy: rich`restart the device by hand if those links do not run through UniFi devices; otherwise wait until they appear in the UniFi client list, then run ${cmd`proxroll run --stage unifi`}`,
@@ -115,11 +117,16 @@ function findQuorumRisk(
   const needed = membership.quorum.known ? membership.quorum.value.threshold : Number.POSITIVE_INFINITY;
   const quorate = groups.find((group) => group.reduce((sum, { votes }) => sum + votes, 0) >= needed);
   if (quorate === undefined)
-    return { why: 'a restart would cut the nodes off from each other, and the cluster would lose quorum', remedy: secondLinkFix };
+    return {
+      blocker: 'quorum',
+      why: 'a restart would cut the nodes off from each other, and the cluster would lose quorum',
+      remedy: secondLinkFix,
+    };
   const cut = nodes.filter((node) => !quorate.includes(node)).map(({ name }) => name);
   const fenced = ha.known && ha.value.kind === 'unused' ? [] : cut.filter((name) => !ha.known || hasActiveWatchdog(name, ha.value));
   if (fenced.length === 0) return undefined;
   return {
+    blocker: 'quorum',
     why: `a restart would cut ${fenced.join(', ')} off from the cluster, and HA fencing would take down the guests there`,
     remedy: secondLinkFix,
   };
@@ -144,6 +151,7 @@ function findStorageRisk(
   const { guests, storages } = cluster;
   if (!guests.known)
     return {
+      blocker: 'unreadable',
       why: `cannot tell which guests would lose access to their disks: ${guests.why}`,
       remedy: rich`make sure that the guests can be listed (${cmd`pvesh get /cluster/resources`}), then run ${cmd`proxroll check`}`,
     };
@@ -168,7 +176,11 @@ function findStorageRisk(
   const affected = guests.value.filter((guest) => isKnownToBeRunning(guest) && loses(guest)).map(formatGuestTitle);
   if (affected.length === 0) return undefined;
   const named = affected.length > 5 ? `${affected.slice(0, 5).join(', ')} and ${affected.length - 5} more` : affected.join(', ');
-  return { why: `${named} would lose disk access during the restart`, remedy: 'shut those guests down, then restart the device by hand' };
+  return {
+    blocker: 'dependency',
+    why: `${named} would lose disk access during the restart`,
+    remedy: 'shut those guests down, then restart the device by hand',
+  };
 }
 
 function findMacInNetwork(network: string, { interfaces }: NodeNetworkLinks): string | undefined {

@@ -40,7 +40,8 @@ export async function discoverUnifiNetwork(
   runtime: Runtime,
 ): Promise<NetworkTopology | SkipReason> {
   const session = getUnifiControllerSession(controller, runtime);
-  if (session === undefined) return { why: 'the credentials for the controller cannot be read', remedy: cmd`proxroll config check` };
+  if (session === undefined)
+    return { blocker: 'login', why: 'the credentials for the controller cannot be read', remedy: cmd`proxroll config check` };
   try {
     await assertUnifiSiteWritable(session);
     return await readNetworkTopology(session, cluster, runtime);
@@ -86,14 +87,20 @@ async function getDeviceSkipReason(
   runtime: Runtime,
 ): Promise<SkipReason | undefined> {
   if (cluster.nodes.some((node) => node.name === title))
-    return { why: 'a node of the cluster has the same name', remedy: 'give the device a different name in the configuration' };
+    return {
+      blocker: 'settings',
+      why: 'a node of the cluster has the same name',
+      remedy: 'give the device a different name in the configuration',
+    };
   if (device === undefined)
     return {
+      blocker: 'settings',
       why: 'the controller has no device with this MAC address',
       remedy: rich`list the available devices: ${cmd`proxroll devices`}`,
     };
   if (device.kind === 'power outlet')
     return {
+      blocker: 'dependency',
       why: 'the device has power outlets, so a restart could cut power to other devices',
       remedy: 'restart the device by hand, or remove it from the configuration',
     };
@@ -101,7 +108,7 @@ async function getDeviceSkipReason(
     const blocker = await findSshRestartBlocker(controller, device, device.condition.what, runtime);
     if (blocker !== undefined) return blocker;
   } else if (device.condition.is === 'out')
-    return { why: device.condition.what, remedy: 'check the device, or remove it from the configuration' };
+    return { blocker: 'state', why: device.condition.what, remedy: 'check the device, or remove it from the configuration' };
   else if (getFirmwareToInstall(device, settings) === undefined && settings.action === 'upgrade')
     return device.kind === 'console' && device.newer !== undefined
       ? {
@@ -126,12 +133,16 @@ async function findSshRestartBlocker(
 ): Promise<SkipReason | undefined> {
   const host = getDeviceSshHost(controller, device, runtime);
   if (device.kind !== 'access point')
-    return { why, remedy: 'check the device; restarting it by hand disconnects everything that is plugged into it' };
-  if (host === undefined) return { why, remedy: formatDevicePowerCycleHint(controller) };
+    return { blocker: 'state', why, remedy: 'check the device; restarting it by hand disconnects everything that is plugged into it' };
+  if (host === undefined) return { blocker: 'state', why, remedy: formatDevicePowerCycleHint(controller) };
   const started = await readDeviceBoot(host, runtime);
   return started.known
     ? undefined
-    : { why: `${why}, and the SSH login failed: ${started.why}`, remedy: 'power-cycle the device, or remove it from the configuration' };
+    : {
+        blocker: 'login',
+        why: `${why}, and the SSH login failed: ${started.why}`,
+        remedy: 'power-cycle the device, or remove it from the configuration',
+      };
 }
 
 /** proxroll never installs a console's firmware, because that also updates every application running on it. */

@@ -3,12 +3,14 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { fromStoredEvent } from '../field-names.ts';
 import { markOldAdviceFields } from '../advice/old-advice.ts';
 import { OldDocumentMask } from './old-documents.ts';
-import type { RunEvent, RunEventPayload } from '../../model/run/event.ts';
+import type { RunEvent, RunEventPayload, JournalEntry } from '../../model/run/event.ts';
 import { restoreCauses, restoreSkipCauses, restoreWaveCauses } from './turn-notes.ts';
 import { markRestartedGuests } from './guest-restarts.ts';
 import { restoreNextWindow } from './window-pauses.ts';
 import { markUpToDateSkips, isOldUpToDateReason } from './up-to-date.ts';
 import { identifyMachines } from '../machine-identities.ts';
+import { identifyNamedGuests } from '../../model/guests/guest-identities.ts';
+import { parseGuestTitle } from '../guest-title.ts';
 
 type Warnings = readonly RunEventPayload<'warned'>[];
 
@@ -21,11 +23,12 @@ export class JournalUpgrade {
   readonly #mask = new OldDocumentMask();
 
   /** @param line - The text from which the event was parsed. */
-  convert(stored: object, version: number, line: string, warnings: Warnings): RunEvent {
+  convert(stored: object, version: number, line: string, warnings: Warnings): Pick<JournalEntry, 'event' | 'identities'> {
     const masked = this.#mask.maskDocument(identifyMachines(fromStoredEvent(stored)), line);
     const event = restoreResults(version >= 4 ? masked : restoreNotes(markOldAdviceFields(masked), warnings));
     // Older runs lack facts that today's steps need.
-    return event.type === 'run.began' && version < 5 ? { ...event, isCancelOnly: true } : event;
+    const isCancelOnly = event.type === 'run.began' && version < 5;
+    return { event: isCancelOnly ? { ...event, isCancelOnly } : event, ...identifyNamedGuests(event, parseGuestTitle) };
   }
 
   /** Masks the commands and checks that the stored report of this run may quote. */

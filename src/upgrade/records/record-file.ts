@@ -11,6 +11,9 @@ import { distrustOldCopies } from './copy-advice.ts';
 import { oldRecordSchema } from './migrate-record.ts';
 import { distrustOldAdvice } from './record-advice.ts';
 import { findRunOfPossibleRollback, reviveRecord } from './unfinished-rollbacks.ts';
+import { parseGuestTitle } from '../guest-title.ts';
+import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
+import { findOldSkipBlocker } from '../skip-blockers.ts';
 
 const fileSchema = z.object({
   format: z.never().optional(),
@@ -33,12 +36,22 @@ export async function convertRecords(text: string | undefined, store: StateStore
   const dated = version === undefined ? await addPatchDates(store, file.machines) : file.machines;
   if (text === undefined && dated.length === 0) return undefined;
   const machines = await addUnfinishedRollbacks(store, hasMarkedAdvice === true ? dated : dated.map(distrustOldCopies));
-  return { format: recordsFormat, lastRunCounter, namedGuests, machines };
+  return { format: recordsFormat, lastRunCounter, namedGuests, machines: machines.map(markHook).map(addBlockers) };
+}
+
+function addBlockers({ unfinished, ...record }: MachineRecord): MachineRecord {
+  const add = (work: UnfinishedWork): UnfinishedWork =>
+    work.code === 'turn.skipped' ? { ...work, blocker: findOldSkipBlocker(work.cause) } : work;
+  return { ...record, ...(unfinished && { unfinished: unfinished.map(add) }) };
+}
+
+function markHook(record: MachineRecord): MachineRecord {
+  return record.title.startsWith('hook ') ? { ...record, isHook: true } : record;
 }
 
 async function addPatchDates(store: StateStore, stored: readonly MachineRecord[]): Promise<readonly MachineRecord[]> {
   const dates = new Map(Object.entries((await readJsonFile(store, 'metrics.json', metricsSchema))?.machines ?? {}));
-  const records = stored.length === 0 ? addMachines([], [...dates.keys()]) : stored;
+  const records = stored.length === 0 ? addMachines([], [...dates.keys()], parseGuestTitle) : stored;
   return records.map((record) => ({ patchDates: dates.get(record.title), ...record }));
 }
 

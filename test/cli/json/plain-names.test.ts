@@ -50,3 +50,22 @@ test('the journals of every release give valid output, and history prints each e
     assert.equal(printed.length, journal.split('\n').length - 1, run);
   }
 });
+
+test('every document gives the identity beside the title of a guest', async () => {
+  const service = await createAllStagesService();
+  const counts = { named: 0, missing: [] as string[] };
+  const check = async (line: string): Promise<void> => {
+    JSON.parse((await service.calls([...line.split(' '), '--json'])).out, (key, value: unknown) => {
+      const fields = (typeof value === 'object' && value !== null ? value : {}) as Readonly<Record<string, unknown>>;
+      if (!['machine', 'subject', 'name', 'title'].some((name) => /^(ct|vm) \d+ \(\S+\)$/.test(String(fields[name])))) return value;
+      counts.named += 1;
+      if ((fields['vmid'] ?? fields['guest']) === undefined) counts.missing.push(`${line}: ${key}: ${Object.keys(fields).join()}`);
+      return value;
+    });
+  };
+  for (const line of ['check', 'plan', 'plan 110', 'why-not']) await check(line);
+  await service.runs();
+  for (const line of ['status', 'report', 'history', 'history diff latest latest', 'updates']) await check(line);
+  assert.deepEqual(counts.missing, []);
+  assert.ok(counts.named > 30, `${counts.named}`);
+});

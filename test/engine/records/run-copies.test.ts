@@ -13,6 +13,7 @@ import { buildFailedCommand, buildUnverifiedTurn } from '../../model/records/tur
 import { applyRunToRecord, applyRunToRecords } from '../../../src/engine/records/apply-run.ts';
 import { listHeldCopies } from '../../../src/model/copies/held-copies.ts';
 import { listOpenProblems } from '../../../src/model/records/open-problems.ts';
+import { withIdentities } from '../../report/run-fixtures.ts';
 
 const nowMs = 100;
 const backup = { storage: 'nas', node: 'pve2', leftOut: [] };
@@ -20,7 +21,8 @@ const backup = { storage: 'nas', node: 'pve2', leftOut: [] };
 function buildState(...events: readonly RunEvent[]): RunState {
   const began: RunEvent = { type: 'run.began', run: currentRun, node: 'pve1', bootId: 'b1', version: 'test', cluster: 'prod', only: [] };
   return (
-    replayJournalEntries([began, ...events].map((event, index) => ({ v: 1, seq: index + 1, at: nowMs, event }))) ?? assert.fail('no run')
+    replayJournalEntries([began, ...events].map((event, index) => withIdentities({ v: 1, seq: index + 1, at: nowMs, event } as const))) ??
+    assert.fail('no run')
   );
 }
 

@@ -182,6 +182,7 @@ test("counts only the protected backups of the guest's kind against the limit of
   assert.equal(findProtectionShortage(row('nas', 'nfs'), 'lxc', existing), undefined);
   assert.equal(findProtectionShortage(row('nas', 'nfs', { maxProtectedBackups: 3 }), 'lxc', existing), undefined);
   assert.deepEqual(withPlainText(findProtectionShortage(row('nas', 'nfs', { maxProtectedBackups: 2 }), 'lxc', existing)), {
+    blocker: 'backup-storage',
     why: 'storage nas allows the guest no further protected backup, and an unprotected one would count in your retention',
     remedy: 'raise the limit: pvesm set nas --max-protected-backups 5',
   });

@@ -41,7 +41,11 @@ const cases: readonly (readonly [string, Partial<PausedRunFacts>, Partial<Reserv
   ['a moved guest that may still shut down', { temporaryChanges: [{ ...moved, askedAtMs: 1 }] }, { vmids: [101] }],
   ['a guest that it has stopped', { temporaryChanges: [{ kind: 'guest-stopped', ...guest }] }, { vmids: [101] }],
   ['guests that move or have failed', { movingVmids: [102], pause: { code: 'guest.lost', guestsDown: [103] } }, { vmids: [102, 103] }],
-  ['machines in mid-turn', { patchesNodes: false, openTurns: ['ct 110 (dns)', 'nas'] }, { vmids: [110], machines: ['nas'] }],
+  [
+    'machines in mid-turn',
+    { patchesNodes: false, openTurns: [{ machine: 'ct 110 (dns)', vmid: 110 }, { machine: 'nas' }] },
+    { vmids: [110], machines: ['nas'] },
+  ],
   ['a drained node', { targetNode: 'pve1' }, { nodes: ['pve1'] }],
   ['an unverified node', { unverifiedNodes: ['pve3'] }, { nodes: ['pve3'] }],
   ['only the suspects that it has changed', { pause: { code: 'check.blocked', suspects: ['pve1', 'pve2'] } }, { nodes: ['pve2'] }],
@@ -65,7 +69,16 @@ const cases: readonly (readonly [string, Partial<PausedRunFacts>, Partial<Reserv
   ],
   [
     'a guest that it has taken out of HA',
-    { temporaryChanges: [{ kind: 'ha-ignored', machine: guest.title, sid: 'vm:101', back: buildMachineStep('guests:ha-on') }] },
+    {
+      temporaryChanges: [
+        {
+          kind: 'ha-ignored',
+          machine: guest.title,
+          sid: 'vm:101',
+          back: { ...buildMachineStep('guests:ha-on'), guest: { kind: 'qemu', vmid: 101 } },
+        },
+      ],
+    },
     { vmids: [101] },
   ],
   ['everything on request', { isPausedByPerson: true }, { isEverything: true }],
@@ -79,7 +92,7 @@ test('a paused run reserves everything while a hook of the whole run is open', (
   assert.equal(listReservedWork({ ...run, temporaryChanges: [{ kind: 'hook', node: 'pve1', call }] }).isEverything, true);
 });
 
-const [web, db, mail] = [buildGuest(101), buildGuest(102, { node: 'pve2' }), buildGuest(103, { node: 'pve3' })];
+const [web, db, mail] = [buildGuest(101), buildGuest(102, { name: 'db', node: 'pve2' }), buildGuest(103, { node: 'pve3' })];
 const reserve = (work: Partial<ReservedWork> = {}): Reservation => ({
   run: '20260301-0400-0a84',
   waitsFor: 'operator',

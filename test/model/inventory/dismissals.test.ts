@@ -6,6 +6,7 @@ import type { InventoryRow } from '../../../src/model/inventory/inventory.ts';
 import type { MachineRecord } from '../../../src/model/records/machine-record.ts';
 import { listOpenProblems } from '../../../src/model/records/open-problems.ts';
 import type { UnfinishedWork, UnverifiedTurn } from '../../../src/model/records/turn-facts.ts';
+import type { SkipBlocker } from '../../../src/model/run/cause.ts';
 
 const dayMs = 86_400_000;
 const fingerprint = { kind: 'lxc', vmid: 100, uid: 'first' } as const;
@@ -20,7 +21,8 @@ const withRecord = (facts: Partial<MachineRecord>): SiteProblems => ({
 });
 const withWork = (work: Partial<UnfinishedWork>): SiteProblems =>
   withRecord({ unfinished: [{ ...fault, work: 'packages', result: 'failed', code: 'upgrade.failed', ...work }] });
-const withSkip = (cause: string): SiteProblems => withWork({ result: 'skipped', code: 'turn.skipped', cause });
+const withSkip = (cause: string, blocker: SkipBlocker = 'disk-space'): SiteProblems =>
+  withWork({ result: 'skipped', code: 'turn.skipped', blocker, cause });
 const withTurns = (...turns: readonly Partial<UnverifiedTurn>[]): SiteProblems =>
   withRecord({ unverified: turns.map((turn) => ({ ...fault, title: wiki.machine, verdict: 'broken', ...turn })) });
 const withRepositories = (...brokenRepositories: readonly string[]): SiteProblems =>
@@ -40,7 +42,8 @@ const changes: readonly (readonly [title: string, before: SiteProblems, after: S
   ['a failure that had ended', withWork({}), withWork({ sinceMs: 2 }), false],
   ['another rollback', withWork(rollback(1)), withWork(rollback(2)), false],
   ['a skip with other numbers', withSkip('only 1.2 GiB is free (of 8)'), withSkip('only 300 MiB is free (of 9)'), true],
-  ['a skip for another reason', withSkip('its agent is not running'), withSkip('only 300 MiB is free'), false],
+  ['a skip in other words', withSkip('only 300 MiB is free'), withSkip('its disk is full'), true],
+  ['a skip for another reason', withSkip('its agent is not running', 'unreadable'), withSkip('only 300 MiB is free'), false],
   ['the same damage', withTurns({}), withTurns({ evidence: 'nginx has failed' }), true],
   ['further damage', withTurns({}), withTurns({}, { run: 'b', sinceMs: 2 }), false],
   ['damage that is confirmed', withTurns({ verdict: 'unknown' }), withTurns({}), false],

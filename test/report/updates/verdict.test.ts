@@ -60,6 +60,14 @@ test('gives no all-clear without a complete inventory', () => {
 
 test('a guest that an update has left stopped still needs attention', () => {
   const inventory = knownValue(buildInventory([buildNodeRow('pve1'), buildGuestRow(101, 'wiki', { isStopped: true })]));
-  const problem = { machine: 'ct 101 (wiki)', vmid: 101, kind: 'damage', summary: 'it does not start', steps: [], sinceMs: 0 } as const;
+  const problem = {
+    machine: 'ct 101 (wiki)',
+    vmid: 101,
+    name: 'wiki',
+    kind: 'damage',
+    summary: 'it does not start',
+    steps: [],
+    sinceMs: 0,
+  } as const;
   assert.equal(judgeInventory(inventory, [problem], undefined, inventoryNowMs).level, 'broken');
 });

@@ -25,6 +25,7 @@ import type { Clock } from '../../../ports/clock.ts';
 import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
 import { claimExplainedExposures, claimExposureReport, claimOwnExposures } from './exposure-log.ts';
 import { listSnapshotsLeftToOwner, type LeftSnapshot } from '../../../model/copies/copy-text.ts';
+import type { MachineRef } from '../../../model/guests/guest-identities.ts';
 
 export interface MachineConditions {
   readonly leftSnapshots?: readonly LeftSnapshot[];
@@ -44,7 +45,7 @@ export interface AlarmLog {
   readAlerts(): Promise<readonly Alert[]>;
   claimExposures(occasion: ExposureOccasion, clock: Clock): ReturnType<typeof claimExposureReport>;
   /** Returns the machines whose security fixes wait for what these alerts are about, or for a drained node. */
-  claimWaitingMachines(topic: readonly Alert[] | 'drain', clock: Clock): Promise<readonly string[]>;
+  claimWaitingMachines(topic: readonly Alert[] | 'drain', clock: Clock): Promise<readonly MachineRef[]>;
   /** Notes that the machines of these alerts have just been named, so that their missing fixes need no reminder yet. */
   noteNewProblems(alerts: readonly Alert[], clock: Clock): Promise<void>;
 }

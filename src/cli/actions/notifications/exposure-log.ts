@@ -12,6 +12,7 @@ import { findUnpatchedGuests, knownGuestSchema } from '../../../notifications/un
 import type { Alert } from '../../../notifications/news-and-reminders.ts';
 import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
 import { ignoreDiskFullError, type StateStore } from '../../../ports/store.ts';
+import type { MachineRef } from '../../../model/guests/guest-identities.ts';
 
 const path = 'exposure-alerts.json';
 const fileSchema = z.object({
@@ -82,13 +83,14 @@ function selectProblems({ problems, alerts }: Pick<OtherProblems, 'problems' | '
 }
 
 /** Counts a message about these alerts for the exposures that it explains, and returns the machines that it must name for that. */
-export async function claimExplainedExposures(store: StateStore, others: OtherProblems, nowMs: number): Promise<readonly string[]> {
+export async function claimExplainedExposures(store: StateStore, others: OtherProblems, nowMs: number): Promise<readonly MachineRef[]> {
   const problems = selectProblems(others);
   const explained = (others.verdicts ?? []).filter(
     (verdict) => verdict.dismissal === undefined && isExplained(verdict, { ...others, problems }),
   );
   await markExposures(store, explained, nowMs);
-  return [...new Set(explained.flatMap((verdict) => (isExplainedByProblem(verdict, problems) ? [] : verdict.machine)))];
+  const waiting = explained.filter((verdict) => !isExplainedByProblem(verdict, problems));
+  return [...new Map(waiting.map((verdict) => [verdict.machine, verdict])).values()];
 }
 
 /** Counts the first message about these alerts for the exposures of their own machines, because it names no others. */

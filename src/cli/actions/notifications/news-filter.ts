@@ -11,7 +11,7 @@ import { isEmptyPlan, type Plan } from '../../../model/plan/plan.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { defaultScheduleName, getScheduleName } from '../../../model/schedules/run-schedule.ts';
 import { addEndedAlerts, buildAlertNotifications } from '../../../notifications/alert-messages.ts';
-import type { Alert, AlertChanges, AlertObservation } from '../../../notifications/news-and-reminders.ts';
+import { type Alert, type AlertChanges, type AlertObservation, getAlertMachine } from '../../../notifications/news-and-reminders.ts';
 import { markLeftOutByRun } from '../../../notifications/left-out-machines.ts';
 import { buildUpcomingRunNotification, type UpcomingRun } from '../../../notifications/upcoming-run-message.ts';
 import type { Clock } from '../../../ports/clock.ts';
@@ -25,8 +25,9 @@ import { emphasizeNews } from '../../../notifications/plain/result.ts';
 import { needsAttention } from '../../../model/notifications/paragraph.ts';
 import { addDismissAdvice } from '../../../notifications/dismiss-advice.ts';
 import { addWaitingMachines } from '../../../notifications/exposure-messages.ts';
+import type { MachineRef } from '../../../model/guests/guest-identities.ts';
 
-type Changes = AlertChanges & { readonly waitingMachines?: readonly string[] };
+type Changes = AlertChanges & { readonly waitingMachines?: readonly MachineRef[] };
 type Messages = Promise<readonly NotificationMessage[]>;
 
 /** Each method returns the messages to send. From then on, the outbox sees to it that they arrive. */
@@ -96,7 +97,7 @@ export function createNewsFilter({
       // A pause or a blocked schedule cannot be dismissed, so dismissing the machines that wait for it would stop no reminder.
       addDismissAdvice(
         addWaitingMachines(reminder, waitingMachines),
-        reminders.filter(isOfMachine).map(({ subject }) => subject),
+        reminders.filter(isOfMachine).map(getAlertMachine),
         reminders.every(isOfMachine) ? 'all' : 'machines',
       ),
     ),

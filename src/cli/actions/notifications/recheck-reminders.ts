@@ -29,7 +29,6 @@ import { getLocalShell } from '../../../engine/schedules/timer-state.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { clusterHoldPath, isHoldActive } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
-import { isHookRecordTitle } from '../../../model/hooks/hook.ts';
 import { isProblemOfRow } from '../../../model/inventory/status.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { tryRead } from '../../../stages/pve/discovery/try-read.ts';
@@ -53,7 +52,7 @@ export async function recheckAlert(runtime: Runtime, alert: Alert, keys: readonl
  * nothing.
  */
 export async function isQuietenedByHold(runtime: Runtime, { problem }: Alert): Promise<boolean> {
-  if (problem === undefined || !['failure', 'unpatched', 'repository'].includes(problem.kind) || isHookRecordTitle(problem.machine))
+  if (problem === undefined || !['failure', 'unpatched', 'repository'].includes(problem.kind) || problem.facts?.isHook === true)
     return false;
   const { store, clock } = runtime.ports;
   const isHeld = await tryRead(async () => {

@@ -19,6 +19,7 @@ import { listKnownHazards } from './known-hazards.ts';
 import { checkGuestPackages } from './package-checks.ts';
 import { buildRemainingSteps, buildUpgradeSteps } from './steps.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { identifyClusterGuests } from '../../../model/guests/guest-identities.ts';
 
 interface GuestAssessmentInput {
   readonly guest: GuestFacts;
@@ -57,7 +58,7 @@ export function assessGuestRelease(input: GuestAssessmentInput): GuestReleaseAss
       ...(facts.phase === 'upgrading' ? buildRemainingSteps(guest, facts, check) : []),
     ],
   };
-  return { blocked, findings, sequence: [plan] };
+  return { blocked, findings, sequence: [plan], ...identifyClusterGuests(cluster) };
 }
 
 function listProblems({ guest, facts, host, cluster }: GuestAssessmentInput): readonly ReleaseProblem[] {

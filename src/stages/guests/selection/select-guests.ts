@@ -37,7 +37,7 @@ export function selectGuestsToPatch(
     const everyGuest = selectors.filter(({ kind }) => kind === 'all');
     const subjects = (everyGuest.length > 0 ? everyGuest : selectors).map((selector) => describeSelectedGuests(selector, config));
     const why = `cannot list the guests of the cluster: ${cluster.guests.why}`;
-    return { machines: [], skippedMachines: subjects.map((subject) => ({ subject, why, remedy: fixAndCheck })) };
+    return { machines: [], skippedMachines: subjects.map((subject) => ({ subject, blocker: 'unreadable', why, remedy: fixAndCheck })) };
   }
   const all = cluster.guests.value;
   const guests: GuestFacts[] = [];
@@ -56,7 +56,8 @@ export function selectGuestsToPatch(
     // The preflight checks warn about it.
     if (namesDeletedGuest(selector, cluster.namedGuests)) continue;
     const why = explainMissingGuest(selector, all);
-    if (why !== undefined) skipped.push({ subject: describeSelectedGuests(selector, config), why, remedy: 'correct guests.patch' });
+    if (why !== undefined)
+      skipped.push({ subject: describeSelectedGuests(selector, config), blocker: 'settings', why, remedy: 'correct guests.patch' });
   }
   const getStartOrder = ({ config }: GuestFacts) => (config.known ? config.value.startOrder : undefined) ?? Number.POSITIVE_INFINITY;
   return {
@@ -95,13 +96,14 @@ export function findSelectionProblem(guest: GuestFacts, config: SelectionConfig)
   if (findMachineConfigByVmid(config, guest.vmid) !== undefined) return undefined;
   const selection = decideGuestSelection(config, guest);
   if (selection.kind === 'unknown')
-    return { why: `cannot tell whether guests.patch.${selection.selector} applies to the guest`, remedy: fixAndCheck };
+    return { blocker: 'settings', why: `cannot tell whether guests.patch.${selection.selector} applies to the guest`, remedy: fixAndCheck };
   if (selection.kind === 'forbidden') return explainForbiddenGuest(config, guest, selection.selector);
   const conflict = findPatchConflict(config, guest);
-  if (conflict !== undefined) return describePatchConflict(conflict, guest, config);
+  if (conflict !== undefined) return { blocker: 'settings', ...describePatchConflict(conflict, guest, config) };
   const [use] = selection.kind === 'selected' ? listPlaceholderUses(resolveGuestPatchSettings(config, guest).update) : [];
   return (
     use && {
+      blocker: 'settings',
       why: `its setting update still has the placeholder ${use.placeholder}`,
       remedy: rich`replace it with your own value; to find the line: ${cmd`proxroll config check`}`,
     }
@@ -129,21 +131,23 @@ export function getGuestSkipReason(name: string, guest: GuestFacts, configKey: s
 /** A restart or rollback of an HA guest needs the HA manager's cooperation. */
 function getHaSkipReason(guest: GuestFacts): SkipReason | undefined {
   if (guest.ha?.crmState === unreadableHaState)
-    return { why: 'HA manages it, and the state of the HA manager cannot be read', remedy: fixAndCheck };
+    return { blocker: 'unreadable', why: 'HA manages it, and the state of the HA manager cannot be read', remedy: fixAndCheck };
   if (guest.ha?.crmState !== 'error') return undefined;
   const remedy = rich`find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(getHaServiceId(guest))}`;
-  return { why: 'its HA state is error', remedy };
+  return { blocker: 'state', why: 'its HA state is error', remedy };
 }
 
 /** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */
 export function getNotRunningSkipReason({ status, node }: Pick<GuestFacts, 'status' | 'node'>): SkipReason | undefined {
   if (!status.known)
     return {
+      blocker: 'unreadable',
       why: `its node ${node} may be down (${status.why.replace(/^its node /, 'it ')})`,
       remedy: `make sure that ${node} is online and runs pvestatd`,
     };
   if (status.value.kind === 'running') return undefined;
   return {
+    blocker: 'state',
     why: `the guest is ${status.value.kind === 'odd' ? status.value.word : status.value.kind}, and only running guests are patched`,
     remedy: 'start the guest',
     ...(status.value.kind === 'odd' ? {} : { isExpected: true }),

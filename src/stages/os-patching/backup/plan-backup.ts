@@ -37,11 +37,13 @@ export async function planBackup(
 ): Promise<PlannedBackup | SkipReason> {
   const [{ node }, { ports, config }] = [guest, runtime];
   const unreadable = (why: string): SkipReason => ({
+    blocker: 'backup-storage',
     why: `cannot plan its backup: ${why}`,
     remedy: rich`on ${node}: ${cmd`pvesm status`}`,
   });
   if (!cluster.storages.known) return unreadable(cluster.storages.why);
-  if (!guest.config.known) return { why: `cannot plan its backup: ${guest.config.why}`, remedy: "repair the guest's configuration" };
+  if (!guest.config.known)
+    return { blocker: 'backup-storage', why: `cannot plan its backup: ${guest.config.why}`, remedy: "repair the guest's configuration" };
   const unnamed = await findBackupConsentObstacle(guest, storage, cluster, runtime);
   if (unnamed !== undefined) return unnamed;
   const row = cluster.storages.value.find((candidate) => candidate.node === node && candidate.storage === storage);
@@ -52,9 +54,14 @@ export async function planBackup(
       : unusable;
   // The backup freezes the file system that it writes to, and could not be read once the guest is broken.
   if (listStoragesServedByMachine(identity, cluster).includes(storage))
-    return { why: `it serves its own backup storage ${storage}`, remedy: 'name another storage in the setting backup' };
+    return {
+      blocker: 'backup-storage',
+      why: `it serves its own backup storage ${storage}`,
+      remedy: 'name another storage in the setting backup',
+    };
   const excluded = await queryExcludedPaths(guest, cluster, ports);
-  if (!excluded.known) return { why: `cannot plan its backup: ${excluded.why}`, remedy: `check /etc/vzdump.conf on ${node}` };
+  if (!excluded.known)
+    return { blocker: 'backup-storage', why: `cannot plan its backup: ${excluded.why}`, remedy: `check /etc/vzdump.conf on ${node}` };
   const backup = {
     ...predictBackup(guest, guest.config.value, storage, cluster.storages.value, await isBackupSnapshotRefused(guest, cluster, ports)),
     ...omitUndefined({ excludedPaths: excluded.value }),

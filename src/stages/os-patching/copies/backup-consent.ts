@@ -30,6 +30,7 @@ export async function findBackupConsentObstacle(
   const restriction = await readBackupRestriction(guest, await readBackupExclusions(cluster, ports), cluster, ports);
   if (restriction === undefined || restriction.allowedStorages.includes(storage)) return undefined;
   return {
+    blocker: 'backup-storage',
     why: `${restriction.why}, and you have not named storage ${storage} for its backups`,
     remedy: `to allow that, ${entry}. You can also name another storage there, or false to do without a backup`,
   };

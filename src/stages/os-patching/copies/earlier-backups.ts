@@ -104,6 +104,7 @@ export async function deleteSpareBackups(spare: readonly SpareBackup[], context:
     await pruneCopies(tracker, guest, [copy]);
     if (tracker.list().some(({ name }) => name === copy.name))
       return {
+        blocker: 'backup-space',
         why: `storage ${copy.backup?.storage ?? ''} is short of space, and proxroll's backup of ${title} could not be deleted`,
         remedy: rich`delete it with the command from ${cmd`proxroll changes`}`,
       };

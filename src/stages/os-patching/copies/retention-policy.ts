@@ -14,5 +14,5 @@ export function findCopyPileUp(copies: readonly GuestCopy[], storage: string | u
   );
   const problem = alike.find(({ state }) => state === 'undeletable')?.problem;
   if (problem === undefined || alike.length < maxCopiesOfKind) return undefined;
-  return { why: `further copies would pile up, because ${problem.summary}`, remedy: problem.nextStep };
+  return { blocker: 'snapshot', why: `further copies would pile up, because ${problem.summary}`, remedy: problem.nextStep };
 }

@@ -31,7 +31,11 @@ function findUnidentifiedStorageObstacle(
   const [storage] = listStoragesPossiblyServed([machine, ...guests.map(guestToMachineIdentity)], cluster, config);
   if (storage === undefined) return undefined;
   const who = mayServeUnidentifiedStorage(machine, storage) ? 'this machine' : 'a guest that stops for this machine';
-  return { why: `${who} may serve ${describeUnidentifiedStorage(storage)}`, remedy: suggestNamingStorageServer(storage) };
+  return {
+    blocker: 'dependency',
+    why: `${who} may serve ${describeUnidentifiedStorage(storage)}`,
+    remedy: suggestNamingStorageServer(storage),
+  };
 }
 
 /** Even an upgrade that restarts only a VPN or routing daemon would split the cluster. */
@@ -39,7 +43,7 @@ function findRoutingObstacle(vmid: number | undefined, cluster: ClusterState): S
   const connections = listNodeConnectionsThroughGuest(vmid, cluster);
   if (connections.length === 0) return undefined;
   const why = `this guest routes the cluster's traffic ${formatNodeConnections(connections)}`;
-  return { why, remedy: 'connect the nodes without this guest, or patch it by hand' };
+  return { blocker: 'quorum', why, remedy: 'connect the nodes without this guest, or patch it by hand' };
 }
 
 /** The upgrade alone may restart the daemon that casts the vote. */
@@ -50,6 +54,7 @@ function findQuorumObstacle({ machine }: StorageConsumers, cluster: ClusterState
   const nodeVotes = nodes.reduce((sum, { online, votes }) => sum + (online ? votes : 0), 0);
   if (membership.quorum.known && nodeVotes >= membership.quorum.value.threshold) return undefined;
   return {
+    blocker: 'quorum',
     why: `the quorum device depends on this machine, and its vote is needed without ${formatList(offline)}`,
     remedy: `start ${formatList(offline)}`,
   };

@@ -29,16 +29,22 @@ export function findStorageConsumerObstacle(
   if (running.length > 0) {
     const remedy = [...move, ...suggestShutdown(running)].join(', and ');
     return {
+      blocker: 'dependency',
       why: `${describe(running)}, which must keep running`,
       remedy: canStopGuests ? `${remedy}, or patch the machine by hand` : remedy,
     };
   }
   if (!canStopGuests)
-    return { why: `${describe(guests)}, and guests are shut down only for an entry under machines`, remedy: move.join('') };
+    return {
+      blocker: 'dependency',
+      why: `${describe(guests)}, and guests are shut down only for an entry under machines`,
+      remedy: move.join(''),
+    };
   for (const guest of guests) {
     // The other consumers would be shut down in vain, in every run.
     if (guest.lock !== undefined && cluster.tasks.known && findLockingTask(guest, cluster) === undefined)
       return {
+        blocker: 'dependency',
         why: `${describe([guest])}, which is locked (${guest.lock}) although no running task holds the lock`,
         remedy: rich`make sure that no task is using it, then on ${guest.node}: ${formatUnlockCommand(guest)}`,
       };
@@ -46,6 +52,7 @@ export function findStorageConsumerObstacle(
     const further = listGuestsUsingMachineStorage(identity, cluster);
     if (further.length > 0)
       return {
+        blocker: 'dependency',
         why: `${describe([guest])}, which in turn ${describeStorageRole(identity, further, cluster)}`,
         remedy: `shut down ${formatShortList(further.map(formatGuestTitle))} before the run, or patch the machine by hand`,
       };

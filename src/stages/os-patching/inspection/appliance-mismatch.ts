@@ -24,6 +24,7 @@ export function findApplianceMismatch(
   if (product?.name === detected) return undefined;
   if (product !== undefined)
     return {
+      blocker: 'settings',
       why: `the machine was detected as ${detected ?? 'a plain Linux system'}, but the configuration says it is ${product.name}`,
       remedy: 'correct the kind setting for this machine in the machines section of the configuration',
     };
@@ -32,9 +33,9 @@ export function findApplianceMismatch(
   if (isUpdatableAppliance(system))
     return isCommandOnly ? undefined : suggestCommandOnly(`it runs ${system.name}`, machine, system, config);
   const [kind] = Object.entries(applianceProductsByMachineKind).find(([, { name }]) => name === detected) ?? [];
-  if (kind !== undefined) return { why, remedy: `list it under machines with kind: ${kind}` };
+  if (kind !== undefined) return { blocker: 'settings', why, remedy: `list it under machines with kind: ${kind}` };
   const entry = guest === undefined ? machineName : findMachineConfigByVmid(config, guest.vmid)?.[0];
   const exclude =
     entry === undefined ? `set guests.patch.${guest?.vmid ?? ''} to false` : `remove machines.${entry} from the configuration`;
-  return { why, remedy: rich`${updateProcedures[detected ?? ''] ?? 'update it with its own tools'}, and ${exclude}` };
+  return { blocker: 'settings', why, remedy: rich`${updateProcedures[detected ?? ''] ?? 'update it with its own tools'}, and ${exclude}` };
 }

@@ -35,7 +35,11 @@ export function findFullFileSystem(
     const isRoot = mountPoint === '/';
     if (isBootMount(mountPoint) || used <= root_used_percent || (!isRoot && freeBytes >= ampleFreeBytes)) continue;
     const what = isRoot ? 'the root file system' : `the file system ${mountPoint}`;
-    return { why: `${what} is ${Math.ceil(used)} % full (${formatBytes(freeBytes)} free)`, remedy: 'free up disk space on the machine' };
+    return {
+      blocker: 'disk-space',
+      why: `${what} is ${Math.ceil(used)} % full (${formatBytes(freeBytes)} free)`,
+      remedy: 'free up disk space on the machine',
+    };
   }
   return undefined;
 }
@@ -87,6 +91,7 @@ export function findFullBootPartition(
     const wantedBytes = Math.min(boot_free_mib * mib, (totalBytes - freeBytes) / 2);
     if (!isBootMount(mountPoint) || freeBytes >= wantedBytes) continue;
     return {
+      blocker: 'disk-space',
       why: `${mountPoint} has too little space for another kernel (${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free)`,
       remedy: 'remove old kernels from the machine',
     };

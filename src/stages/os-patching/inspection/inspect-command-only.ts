@@ -48,7 +48,10 @@ export async function inspectCommandOnlyMachine(
   const { riskFacts, others } = await completeRestartRiskFacts(hostShell, batch);
   const { release, marks, runsSystemd, listeners, plainListeners, addresses, fuseMounts, ...required } = others;
   if (!release.known)
-    return { kind: 'skipped', reason: { why: `cannot identify the operating system: ${stripHostPrefix(release.why, host)}` } };
+    return {
+      kind: 'skipped',
+      reason: { blocker: 'unreadable', why: `cannot identify the operating system: ${stripHostPrefix(release.why, host)}` },
+    };
   const system = release.value;
   const skip = (reason: SkipReason): MachineInspection => ({ kind: 'skipped', system, reason });
   const obstacle =
@@ -56,7 +59,7 @@ export async function inspectCommandOnlyMachine(
     findCommandOnlyObstacle(machine, { system, runsSystemd: valueOrDefault(runsSystemd, true) }, config);
   if (obstacle !== undefined) return skip(obstacle);
   const facts = combineQueryResults({ ...required, rebootRequiredBy: await readRebootRequests(hostShell) });
-  if (!facts.known) return skip({ why: stripHostPrefix(facts.why, host) });
+  if (!facts.known) return skip({ blocker: 'unreadable', why: stripHostPrefix(facts.why, host) });
   const held = findHoldSkipReason(facts.value.hold, nowMs);
   if (held !== undefined) return { kind: 'skipped', system, reason: held, hold: summarizeActiveHold(facts.value.hold, nowMs) };
   const { rebootRequiredBy } = facts.value;

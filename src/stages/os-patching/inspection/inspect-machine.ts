@@ -157,7 +157,7 @@ export async function inspectMachine(
 }
 
 function skipMachine(why: string, remedy?: RichText, system?: OsRelease): MachineInspection {
-  return { kind: 'skipped', reason: { why, ...omitUndefined({ remedy }) }, ...omitUndefined({ system }) };
+  return { kind: 'skipped', reason: { blocker: 'unreadable', why, ...omitUndefined({ remedy }) }, ...omitUndefined({ system }) };
 }
 
 /** @throws ShellError if the machine cannot be reached. */
@@ -301,18 +301,21 @@ function findSkipReason(
   if (held !== undefined) return held;
   if (audit !== '')
     return {
+      blocker: 'half-installed',
       why: `some packages are only partly installed: ${formatDpkgAudit(audit)}`,
       remedy: rich`on the machine: ${formatDpkgRepairCommands(audit)}`,
     };
   const [release] = findReleaseUpgrades({ changes: offered });
   if (release !== undefined)
     return {
+      blocker: 'release-change',
       why: `the upgrade would switch to a different release of ${release.product}: ${release.name} ${release.from} to ${release.to}`,
       remedy: 'point the repositories back to the installed release, or upgrade the machine manually',
     };
   const removed = findUnexpectedPackageRemovals(pending, undefined, allow_removals);
   if (removed.length > 0)
     return {
+      blocker: 'removals',
       why: `the upgrade would remove ${removed.join(', ')}`,
       remedy: 'upgrade the machine manually, or add those packages to allow_removals',
     };

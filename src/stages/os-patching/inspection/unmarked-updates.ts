@@ -29,7 +29,7 @@ export async function lacksBaseAdvisories(hostShell: HostShell, repositories: re
 /** A schedule's limit overrules the machine's own `upgrade: full`, so only another schedule can patch it. That wait is no fault. */
 export function explainSecurityOnlySkip(machine: MachineToPatch, tool: string, cluster: ClusterState, config: RunConfig): SkipReason {
   if (config.spec?.schedule?.upgrade !== 'security' || machine.settings.upgrade === 'security')
-    return { why: describeCause(tool), remedy: describeSettingsEdit(machine, ['upgrade: full'], config) };
+    return { blocker: 'withheld', why: describeCause(tool), remedy: describeSettingsEdit(machine, ['upgrade: full'], config) };
   const full = listSchedulesOfMachine(machine, cluster, config).find(({ isSecurityOnly }) => !isSecurityOnly);
   if (full === undefined) return describeMissingSchedule(tool);
   return {
@@ -60,7 +60,7 @@ function listSchedulesOfMachine(
 }
 
 function describeMissingSchedule(tool: string): SkipReason {
-  return { why: describeCause(tool), remedy: 'include it in a schedule with upgrade: full' };
+  return { blocker: 'withheld', why: describeCause(tool), remedy: 'include it in a schedule with upgrade: full' };
 }
 
 function describeCause(tool: string): string {

@@ -43,7 +43,11 @@ export function suggestCommandOnly(cause: string, machine: MachineToPatch, syste
   if (isOciContainer(machine)) return ociContainerSkipReason;
   const settings = ['upgrade: command', ...suggestCommandSettings(machine, system)];
   const caveat = describeRecipeCaveat(machine, system);
-  return { why: `${cause}, so it needs { ${settings.join(', ')} }${caveat}`, remedy: describeSettingsEdit(machine, settings, config) };
+  return {
+    blocker: 'settings',
+    why: `${cause}, so it needs { ${settings.join(', ')} }${caveat}`,
+    remedy: describeSettingsEdit(machine, settings, config),
+  };
 }
 
 /** Lists what the machine lacks of a command and a way back. Without a check, its snapshot is never rolled back. */
@@ -84,12 +88,14 @@ export function findCommandOnlyObstacle(
 ): SkipReason | undefined {
   if (machine.settings.update === undefined)
     return {
+      blocker: 'settings',
       why: `it has upgrade: command, but no update command${describeRecipeCaveat(machine, system)}`,
       remedy: describeSettingsEdit(machine, suggestCommandSettings(machine, system), config),
     };
   // A guest is restarted by its node.
   if (machine.guest === undefined && !runsSystemd && machine.settings.reboot !== 'never')
     return {
+      blocker: 'settings',
       why: 'it does not run systemd, which proxroll needs to restart a machine that is not a guest',
       remedy: describeSettingsEdit(machine, ['reboot: never'], config),
     };

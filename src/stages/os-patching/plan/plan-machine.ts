@@ -304,7 +304,12 @@ export function describeSkippedRestart(
   awaitsNextRestart: true | undefined,
   restartsForFixes: boolean,
 ): SkipReason | undefined {
-  if (!restart.known) return { why: `cannot tell whether it needs a restart: ${restart.why}`, remedy: cmd`proxroll updates --refresh` };
+  if (!restart.known)
+    return {
+      blocker: 'unreadable',
+      why: `cannot tell whether it needs a restart: ${restart.why}`,
+      remedy: cmd`proxroll updates --refresh`,
+    };
   if (restart.value.length === 0) return undefined;
   const obstacle = findRestartObstacle(machine.restartRisks);
   const remedy = obstacle?.advice ?? formatManualRestartAdvice(machine.title, machine.guest);

@@ -46,7 +46,11 @@ export async function chooseProtection(
   const { guest, settings } = machine;
   if (guest === undefined) return { snapshot: false };
   if (guest.kind === 'lxc' && !fuseMounts.known && (settings.snapshot !== false || typeof settings.backup === 'string'))
-    return { why: `cannot tell whether it is safe to freeze: ${fuseMounts.why}`, remedy: 'check that /proc is mounted in the guest' };
+    return {
+      blocker: 'unreadable',
+      why: `cannot tell whether it is safe to freeze: ${fuseMounts.why}`,
+      remedy: 'check that /proc is mounted in the guest',
+    };
   const mounts = valueOrDefault(fuseMounts, []);
   // An upgrade whose size cannot be read is left to the check of the pool's free space.
   const readWriteBytes = async (): Promise<number> =>

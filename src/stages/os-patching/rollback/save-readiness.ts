@@ -29,6 +29,7 @@ import { findGuest } from '../storage/read-pools.ts';
 import { createUnsavedRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
+import { toMachineRef } from '../../../model/guests/guest-identities.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -74,7 +75,7 @@ async function waitOrPostpone(step: MachineStep, turn: PendingTurn, context: Run
   if (limitMs === 0) {
     // A snapshot that may already exist is finished, so that the turn's end deletes it.
     if (context.state().steps.get(step.id)?.status === 'in-flight') return false;
-    throw new StepPostponedError('check.blocked', describeLastingBackup(step.machine, obstacle));
+    throw new StepPostponedError('check.blocked', describeLastingBackup(toMachineRef(step.machine, context.state()), obstacle));
   }
   await waitForBackupJobs(turn, limitMs, context);
   await waitOrPostpone(step, turn, context);

@@ -37,6 +37,7 @@ export async function findFreezeHazard(
   if (own.length === 0) return undefined;
   const [without, anyway] = [false, value].map((choice) => suggestSetting(guest, `${key}: ${choice}`, config));
   return {
+    blocker: 'snapshot',
     why: `a ${key} would freeze it, which can hang because of its FUSE mount at ${formatShortList(own)}`,
     remedy: `${without}; or, to accept that risk, ${anyway}`,
   };

@@ -38,8 +38,13 @@ export async function findSnapshotObstacle(
     .map((setting) => (group === undefined ? suggestSetting(guest, setting, config) : `set ${setting} in guests.patch.${group}`))
     .join('; or ');
   return hostPaths.length > 0
-    ? { why: `Proxmox VE cannot take its snapshot, because of the host path in ${formatShortList(hostPaths)}`, remedy: withoutSnapshot }
+    ? {
+        blocker: 'snapshot',
+        why: `Proxmox VE cannot take its snapshot, because of the host path in ${formatShortList(hostPaths)}`,
+        remedy: withoutSnapshot,
+      }
     : {
+        blocker: 'snapshot',
         why: `Proxmox VE cannot take its snapshot on storage ${formatShortList([...new Set(doubtful.flatMap((volume) => volume.storage ?? []))])}`,
         remedy: `move its disks to a storage that supports snapshots, or ${withoutSnapshot}`,
       };

@@ -39,7 +39,9 @@ export async function skipGuestsLackingPoolSpace(
     turn.steps.some(writesToPool) ? assessPoolsForTurn(turn, cluster, runtime) : { kind: 'enough' };
   const assessed = await Promise.all(plan.machines.map(async (machine) => ({ machine, verdict: await assess(machine) })));
   const skipped = assessed.flatMap(({ machine, verdict }) =>
-    verdict.kind === 'enough' ? [] : [{ subject: machine.machine, why: verdict.why, remedy: verdict.remedy }],
+    verdict.kind === 'enough'
+      ? []
+      : [{ subject: machine.machine, blocker: 'pool-space' as const, why: verdict.why, remedy: verdict.remedy }],
   );
   return {
     ...plan,

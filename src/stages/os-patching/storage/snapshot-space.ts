@@ -36,7 +36,7 @@ export async function findSnapshotSpaceShortage(
     const pools = [{ node: storage.node, storage: storage.storage, ...needs, usage: knownValue(capacity) }];
     if (assessPoolSpace(pools, reserveBytes, ampleBytes).kind === 'enough') continue;
     const verdict = assessPoolSpace(pools, reserveBytes, needs.snapshotBytes === undefined ? await readWriteBytes() : 0);
-    if (verdict.kind === 'short') return { why: verdict.why, remedy: verdict.remedy };
+    if (verdict.kind === 'short') return { blocker: 'pool-space', why: verdict.why, remedy: verdict.remedy };
   }
   return findThinSnapshotRefusal(guest, cluster, ports.shell);
 }

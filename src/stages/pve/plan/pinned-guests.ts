@@ -41,10 +41,11 @@ export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, 
   const scope = chooseDrainScope({ node, set, reboots: false }, cluster, config);
   const need = `${pluralize(set.changes.length, 'update')} not installed: a drain is needed (${describeDrainReason(set, cluster, config.drain)})`;
   const limit = findNodeLimit(config, node);
-  if (isDrainSkipped(limit) && scope !== 'none') return { why: `${need}, but ${describeObstacle(limit)}`, remedy: limit.advice };
+  if (isDrainSkipped(limit) && scope !== 'none')
+    return { blocker: 'restart', why: `${need}, but ${describeObstacle(limit)}`, remedy: limit.advice };
   const guests = listPinnedGuests(node, cluster, config, scope);
   if (guests.length === 0) return undefined;
   const remedy = rich`stop ${formatList(guests)}, then: ${cmd`proxroll run${formatNodeRetryOption(node, config.spec?.schedule)}`}`;
   const why = `${need}, but ${formatList(guests)} cannot leave`;
-  return { ...toSkipFields({ code: 'turn.skipped', headline: why, advice: remedy }), remedy, hasSkippedUpdates: true };
+  return { ...toSkipFields({ code: 'turn.skipped', blocker: 'restart', headline: why, advice: remedy }), remedy, hasSkippedUpdates: true };
 }

@@ -145,7 +145,10 @@ export function buildNodePlan(name: string, observed: ClusterState, config: RunC
   if (name === findManualNode(config)) return { kind: 'planned', nodePlan: buildManualNodePlan(name, cluster, config) };
   const facts = getHostFacts(cluster, name);
   if (!facts.pending.known)
-    return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, remedy: fixAndRecheck } };
+    return {
+      kind: 'left',
+      reason: { blocker: 'unreadable', why: `cannot read its pending updates: ${facts.pending.why}`, remedy: fixAndRecheck },
+    };
   const set = facts.pending.value;
   const pinned = findPinnedGuestsSkipReason(name, cluster, config);
   if (pinned !== undefined) return { kind: 'left', reason: pinned };
@@ -180,7 +183,10 @@ export function buildNodePlan(name: string, observed: ClusterState, config: RunC
           facts,
         ),
       };
-    return { kind: 'left', reason: { why: skippedCeph.join('; '), remedy: formatManualCephRestart(cephRestarts.skipped) } };
+    return {
+      kind: 'left',
+      reason: { blocker: 'restart', why: skippedCeph.join('; '), remedy: formatManualCephRestart(cephRestarts.skipped) },
+    };
   }
   const scope = chooseDrainScope({ node: name, set, reboots }, cluster, config);
   const drained = scope !== 'none';
@@ -243,7 +249,7 @@ function addKernelPin(reason: SkipReason, name: string, facts: HostFacts): SkipR
   if (pin === undefined) return reason;
   return isSkippedAsUpToDate(reason)
     ? { why: describeKernelPin(pin), remedy: formatUnpinAdvice(name, pin), isExpected: true }
-    : appendSkipReason(reason, { why: describeKernelPin(pin) });
+    : appendSkipReason(reason, { blocker: 'withheld', why: describeKernelPin(pin) });
 }
 
 function addUnusedFixes(reason: SkipReason, name: string, facts: HostFacts): SkipReason {

@@ -25,8 +25,9 @@ export function findNodeSkipReason(node: NodeFacts, config: RunConfig, only: rea
   if (!node.host.answered) {
     const { code, why, isSudoRefusal } = node.host;
     // The check `ssh` quotes the error, once for all nodes that refuse.
-    if (code !== 'login') return { why: `does not answer: ${why}`, remedy: fixAndRecheck };
+    if (code !== 'login') return { blocker: 'unreadable', why: `does not answer: ${why}`, remedy: fixAndRecheck };
     return {
+      blocker: 'login',
       why: isSudoRefusal === true ? 'lacks the sudo rule for ssh_user' : 'refuses the SSH login',
       remedy: rich`for the fix, see: ${cmd`proxroll check`}`,
     };

@@ -6,7 +6,7 @@ import { isNodeExcluded, withNodeLimits } from '../../../config/node-settings.ts
 import type { PreflightCheckScope } from '../../../engine/context/runtime.ts';
 import { isGuestEnrolled } from '../../../gates/machine-health/health-baseline.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, type GuestFacts, getHaServiceId } from '../../../model/guests/guest.ts';
 import { findReasonsGuestCannotMove } from '../../../model/migration/migration-obstacles.ts';
 import { mapQueryResult, valueOrDefault } from '../../../model/query-result.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
@@ -139,7 +139,11 @@ export function listAffectedNodes(blocker: Finding, cluster: ClusterState): read
   if (blocker.check === 'failed-kernel' && blocker.guests !== undefined) return [blocker.subject];
   if (skipsByCheck[blocker.check] === undefined) return [];
   // Of HA's problems, only a guest in the state `error` leaves the other nodes safe to patch.
-  if (blocker.check === 'ha' && (blocker.guests === undefined || !/^(vm|ct):/.test(blocker.subject))) return [];
+  if (
+    blocker.check === 'ha' &&
+    (blocker.guests === undefined || !listAffectedGuests(blocker, cluster).map(getHaServiceId).includes(blocker.subject))
+  )
+    return [];
   if (cluster.nodes.some(({ name }) => name === blocker.subject)) return [blocker.subject];
   return listAffectedGuests(blocker, cluster).map(({ node }) => node);
 }

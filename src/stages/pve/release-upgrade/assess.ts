@@ -16,6 +16,7 @@ import { newRelease, releaseCheckCommand } from '../../../model/cluster/supporte
 import { buildReleaseSteps, listRepositoryLines, type ReleaseStep } from './steps.ts';
 import { isNodeExcluded, locateNodeSetting } from '../../../config/node-settings.ts';
 import { rich, type RichText } from '../../../model/text/rich-text.ts';
+import { type GuestIdentities, identifyClusterGuests } from '../../../model/guests/guest-identities.ts';
 
 export interface ReleaseAssessmentInput {
   readonly cluster: ClusterState;
@@ -30,7 +31,7 @@ export interface ReleaseAssessmentInput {
   readonly globalArgs: readonly string[];
 }
 
-export interface ReleaseAssessment {
+export interface ReleaseAssessment extends GuestIdentities {
   readonly blocked: boolean;
   readonly findings: readonly Finding[];
   /** The nodes that remain, in their order. The list is empty once all nodes run the new release. */
@@ -88,7 +89,7 @@ export function assessReleaseUpgrade(input: ReleaseAssessmentInput): ReleaseAsse
   // A half-upgraded node must be finished before another one is started. A drained node precedes it, because only one can be drained.
   const getUrgency = ({ node, phase }: NodeReleasePlan) => (node === drain?.node ? 2 : phase === 'upgrading' ? 1 : 0);
   sequence.sort((a, b) => getUrgency(b) - getUrgency(a) || getPosition(a.node) - getPosition(b.node));
-  return { blocked, findings, sequence };
+  return { blocked, findings, sequence, ...identifyClusterGuests(cluster) };
 }
 
 function listProblems(

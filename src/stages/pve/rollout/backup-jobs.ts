@@ -113,10 +113,10 @@ function isUrgent(node: string, context: RunContext): boolean {
 async function waitOrPostpone(turn: PendingTurn, obstacle: BackupObstacle, context: RunContext): Promise<void> {
   const limitMs = getBackupWaitLimitMs(obstacle, turn, context);
   if (limitMs > 0) return waitForBackupJobs(turn, limitMs, context);
-  const { headline, ...reason } = describeLastingBackup(turn.machine, obstacle);
+  const { headline, ...reason } = describeLastingBackup(turn, obstacle);
   throw new PauseError('reboot.unsafe', {
     ...reason,
     headline: `${turn.machine} cannot be taken offline, because ${headline}`,
-    acceptable: [describeInterruption(turn.machine, 'backup-jobs')],
+    acceptable: [describeInterruption(turn, 'backup-jobs')],
   });
 }

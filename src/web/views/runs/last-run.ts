@@ -11,7 +11,7 @@ import type { WebUiStoredData, WebUiViewData } from '../../page-data.ts';
 import { formatAge, type Tone } from '../components.ts';
 import { getRunOutcome, hasRunFailures } from '../../../engine/outcome/outcome.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
-import { isNoteReported, isTurnReported } from '../../../report/status/repeated-problems.ts';
+import { isTurnReported, isWarningReported } from '../../../report/status/repeated-problems.ts';
 import { markEndedDoubts } from '../../../report/status/ended-doubts.ts';
 import { buildMachineStatusRows } from '../../../report/status/machine-rows.ts';
 
@@ -80,7 +80,7 @@ function summarizeRun(state: RunState, { cache, problems }: WebUiStoredData) {
     downtime: formatGuestDowntimes(state),
     followUps: [
       ...warnings
-        .filter(({ subject, headline }) => !isNoteReported(open, subject, headline))
+        .filter((warning) => !isWarningReported(open, warning, state))
         .map(
           ({ subject, headline, advice }) =>
             markup`${subject}: ${headline}${advice === '' ? emptyHtml : markup`; next: ${renderAdvice(advice)}`}`,

@@ -12,7 +12,7 @@ import type { MachineStep } from '../../../../src/model/plan/step.ts';
 import type { MachineProblem } from '../../../../src/model/records/open-problems.ts';
 import type { Finding } from '../../../../src/model/run/finding.ts';
 import type { UpcomingRun } from '../../../../src/notifications/upcoming-run-message.ts';
-import { began, packages, toRunState, track } from '../../../report/run-fixtures.ts';
+import { began, packages, toRunState, track, withIdentities } from '../../../report/run-fixtures.ts';
 import { getHeadline } from '../../../../src/model/notifications/layout.ts';
 import { describeResult } from '../../../../src/notifications/plain/result.ts';
 
@@ -66,7 +66,17 @@ function planTurn(kinds: readonly string[], more: Partial<MachinePlan> = {}): Ma
 const upgradePlan: Plan = { ...emptyPlan, machines: [planTurn(['upgrade'])] };
 
 function buildProblem(kind: MachineProblem['kind'], more: Partial<MachineProblem> = {}): MachineProblem {
-  return { machine: wiki, vmid: 110, kind, summary: 'the disk is full (1 MiB free)', steps: [], sinceMs: 0, run: 'tonight', ...more };
+  return {
+    machine: wiki,
+    vmid: 110,
+    ...(more.machine === undefined && { name: 'wiki' }),
+    kind,
+    summary: 'the disk is full (1 MiB free)',
+    steps: [],
+    sinceMs: 0,
+    run: 'tonight',
+    ...more,
+  };
 }
 
 function buildFinding(check: string, severity: Finding['severity'], headline = ''): Finding {
@@ -102,7 +112,7 @@ class Site {
   }
 
   finish(more: Partial<RunState> = {}, severity = message.severity): Promise<readonly string[]> {
-    const state = { ...timerRun, ...more };
+    const state = withIdentities({ ...timerRun, ...more });
     const plain = [{ level: 'success', headline: 'outcome' } as const, ...describeResult(state, this.problems)];
     return this.call((filter) => filter.filterResult({ ...message, severity, plain }, state, 'if-news'));
   }

@@ -73,7 +73,7 @@ const listSkipped = (patch: object, ...guests: readonly GuestFacts[]) =>
 
 test('reports a name that no guest has, unless a name is unknown', () => {
   assert.deepEqual(listSkipped({ db: true }, guest(101, { name: 'web' })), [
-    { subject: 'guest named db', why: 'no guest in this cluster has that name', remedy: 'correct guests.patch' },
+    { subject: 'guest named db', blocker: 'settings', why: 'no guest in this cluster has that name', remedy: 'correct guests.patch' },
   ]);
   assert.deepEqual(
     listSkipped({ db: true }, guest(101, { name: '', status: unknownValue('pve2 is silent') })).map(({ subject }) => subject),
@@ -85,6 +85,7 @@ test('skips a guest whose tags disagree', () => {
   assert.deepEqual(listSkipped({ 'tag:a': true, 'tag:b': false }, guest(101, { name: 'web', tags: ['a', 'b'] })), [
     {
       subject: 'vm 101 (web)',
+      blocker: 'settings',
       why: 'guests.patch.tag:a and guests.patch.tag:b disagree about whether to patch it',
       remedy: 'decide with guests.patch.101: web or guests.patch.101: false, or remove one of the tags from the guest',
     },

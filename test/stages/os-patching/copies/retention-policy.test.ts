@@ -11,6 +11,7 @@ const retention = { reason: 'verified-update', untilMs: 99 } as const;
 test('a copy that cannot be deleted prevents a third one in the same place', () => {
   const stuck = { state: 'undeletable', problem: { summary: 'it is busy', nextStep: 'wait' } } as const;
   assert.deepEqual(findCopyPileUp(build({}, stuck), undefined), {
+    blocker: 'snapshot',
     why: 'further copies would pile up, because it is busy',
     remedy: 'wait',
   });

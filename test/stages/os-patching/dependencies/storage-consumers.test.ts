@@ -18,20 +18,29 @@ for (const [title, guests, canStopGuests, expected] of [
     'names only the consumers that must keep running',
     [stoppable, migrating],
     true,
-    { why: mustRun('vm 102'), remedy: `${allow}, or patch the machine by hand` },
+    { blocker: 'dependency', why: mustRun('vm 102'), remedy: `${allow}, or patch the machine by hand` },
   ],
   [
     'advises no policy for an HA guest',
     [managed],
     true,
-    { why: mustRun('vm 103'), remedy: 'shut down vm 103 before the run, or patch the machine by hand' },
+    { blocker: 'dependency', why: mustRun('vm 103'), remedy: 'shut down vm 103 before the run, or patch the machine by hand' },
   ],
-  ['advises both changes for an entry under guests.patch', [migrating], false, { why: mustRun('vm 102'), remedy: `${move}, and ${allow}` }],
+  [
+    'advises both changes for an entry under guests.patch',
+    [migrating],
+    false,
+    { blocker: 'dependency', why: mustRun('vm 102'), remedy: `${move}, and ${allow}` },
+  ],
   [
     'does not ask for a policy that is already set',
     [stoppable],
     false,
-    { why: 'this machine stores the disks of vm 101, and guests are shut down only for an entry under machines', remedy: move },
+    {
+      blocker: 'dependency',
+      why: 'this machine stores the disks of vm 101, and guests are shut down only for an entry under machines',
+      remedy: move,
+    },
   ],
 ] as const)
   test(title, () => {

@@ -45,6 +45,7 @@ for (const [family, setting] of [
 ] as const)
   test(`suggests update: ${setting} for ${family[0]}`, () =>
     assert.deepEqual(suggestCommandOnly('it has no apt', host({ checks }), system(family[0], ...family.slice(1)), config()), {
+      blocker: 'settings',
       why: `it has no apt, so it needs { upgrade: command, update: ${setting} }${setting.includes('home') ? '; the recipe for Home Assistant OS is untested on the real system' : ''}`,
       remedy: `add to machines.nas: { upgrade: command, update: ${setting} }`,
     }));

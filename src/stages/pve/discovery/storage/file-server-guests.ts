@@ -64,13 +64,17 @@ export async function readWriterDependencies(
 }
 
 export function toWriterDependency(guest: GuestFacts, writers: QueryResult<readonly ShareWriter[]>, isOverdue = false): MachineDependency {
-  return { kind: 'transfers', server: formatGuestTitle(guest), writers, isOverdue };
+  return { kind: 'transfers', server: { machine: formatGuestTitle(guest), vmid: guest.vmid }, writers, isOverdue };
 }
 
 async function readWriters(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<QueryResult<readonly ShareWriter[]>> {
   const [{ config }, state] = [context.runtime, context.state()];
   const served = findShareProtocols(guest.vmid, state);
-  if (served === undefined || !canEnterGuest(guest, config) || isInterruptionAccepted(formatGuestTitle(guest), 'clients', state))
+  if (
+    served === undefined ||
+    !canEnterGuest(guest, config) ||
+    isInterruptionAccepted({ machine: formatGuestTitle(guest), vmid: guest.vmid }, 'clients', state)
+  )
     return knownValue([]);
   // The SMB writers of a NAS under `machines` are a dependency of their own.
   const protocols = { ...served, smb: served.smb && findMachineConfigByVmid(config, guest.vmid)?.[1].kind !== 'omv' };

@@ -56,7 +56,8 @@ export function listAllRebootReasons(facts: HostFacts): QueryResult<readonly str
 /** Describes a node that does not use all of its security fixes, and is not rebooted for them. */
 export function describeUnusedFixes(node: string, unusedFixes: HostFacts['unusedFixes']): SkipReason | undefined {
   const reasons = listRestartReasons([], unusedFixes);
-  if (!reasons.known) return { why: `cannot tell whether it needs a reboot: ${reasons.why}`, remedy: cmd`proxroll updates --refresh` };
+  if (!reasons.known)
+    return { blocker: 'unreadable', why: `cannot tell whether it needs a reboot: ${reasons.why}`, remedy: cmd`proxroll updates --refresh` };
   if (reasons.value.length === 0) return undefined;
   const remedy = formatNodeRebootCommand(node);
   return {

@@ -46,6 +46,7 @@ export async function endStoppedTurn(node: string, limit: NodeLimit, context: Ru
   const packages = getInstalledPackages(node, context.state()).set.changes.length;
   const cause: Cause = {
     code: 'turn.skipped',
+    blocker: 'other-failures',
     headline: `${packages === 0 ? '' : 'upgraded, but not rebooted, because '}${describeObstacle(limit)}`,
     advice: limit.advice,
   };
