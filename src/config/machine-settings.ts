@@ -103,7 +103,7 @@ export function overrideConfigWithMachineSettings<C extends Pick<RunConfig, 'upg
   if (upgrade === undefined && hold_paths === undefined) return config;
   return {
     ...config,
-    upgrade: upgrade === undefined || upgrade === 'command' ? config.upgrade : upgrade,
+    upgrade: upgrade === undefined || upgrade === 'command' || upgrade === 'none' ? config.upgrade : upgrade,
     hold_paths: hold_paths ?? config.hold_paths,
   };
 }

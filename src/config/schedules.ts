@@ -95,8 +95,8 @@ export function limitMachineSettings(settings: MachineSettings, schedule: RunSch
   return {
     ...others,
     ...omitUndefined({
-      // No schedule may hand a machine with `upgrade: command` to its package manager.
-      upgrade: upgrade === 'command' ? upgrade : keepIfNarrower(upgradesByExtent, upgrade, schedule.upgrade),
+      // No schedule may hand a machine with `upgrade: command` to its package manager, or restart one that is only checked.
+      upgrade: upgrade === 'command' || upgrade === 'none' ? upgrade : keepIfNarrower(upgradesByExtent, upgrade, schedule.upgrade),
       reboot: keepIfNarrower(rebootsByExtent, reboot, schedule.reboot) ?? schedule.reboot,
     }),
   };

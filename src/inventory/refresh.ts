@@ -146,6 +146,7 @@ export function addSchedules(
   schedules: ReturnType<typeof listUpgradingSchedules>,
   runtime: Pick<Runtime, 'config'>,
 ): InventoryRow {
+  if (row.isReportOnly === true) return { ...row, schedules: [] };
   if (schedules === undefined || !row.enrolled) return row;
   const suitable = schedules.filter(
     ({ isSecurityOnly }) => !isSecurityOnly || (row.reading?.isCommandOnly ?? row.reading?.marksNoFixes) !== true,

@@ -44,7 +44,11 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
   const guestTitles = new Set(guests.map(formatGuestTitle));
   const toTarget = (row: InventoryRow, machine: MachineToPatch): InventoryTarget => ({
     kind: 'machine',
-    row: machine.settings.update === undefined ? row : { ...row, hasUpdateCommand: true },
+    row: {
+      ...row,
+      ...(machine.settings.update !== undefined && { hasUpdateCommand: true }),
+      ...(machine.settings.upgrade === 'none' && { isReportOnly: true }),
+    },
     machine,
     host: getMachineConnectionTarget(machine, cluster, config),
   });

@@ -45,5 +45,5 @@ function isUndecided(row: InventoryRow): boolean {
 }
 
 function isPatched(row: InventoryRow): boolean {
-  return row.enrolled && row.exclusion === undefined && !isUnscheduled(row);
+  return row.enrolled && row.exclusion === undefined && (row.isReportOnly === true || !isUnscheduled(row));
 }

@@ -72,9 +72,11 @@ export const machineSettingKeys = {
       'The storage to which a guest is backed up before its update if it gets no snapshot, and before a rollback if nothing quicker can save it. A guest on encrypted storage, or one that your backup jobs exclude, needs this in an entry of its own that you have written. Only root can read the archive. No backup is restored unless you ask.',
     ),
   upgrade: z
-    .enum(['full', 'security', 'command'])
+    .enum(['full', 'security', 'command', 'none'])
     .optional()
-    .describe('What is installed on this machine. Without this key, the top-level `upgrade` applies. `command` runs only `update`.'),
+    .describe(
+      'What is installed on this machine. Without this key, the top-level `upgrade` applies. `command` runs only `update`. With `none`, it is checked daily and its missing security fixes are reported, but it is patched only if you name it, as in `proxroll run 104`.',
+    ),
   reboot: z.enum(rebootModes).optional().describe('When this machine restarts. Without this key, it restarts when an update needs that.'),
   unlock: z
     .enum(unlockModes)

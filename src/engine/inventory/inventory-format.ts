@@ -129,6 +129,7 @@ const rowSchema = z.object({
   lastListRefresh: z.object({ atMs: timeMs, error: text.exactOptional() }).exactOptional(),
   lastPatchedAtMs: timeMs.exactOptional(),
   hasUpdateCommand: z.literal(true).exactOptional(),
+  isReportOnly: z.literal(true).exactOptional(),
   applications: z.array(applicationSchema).exactOptional(),
   drainedSinceMs: z.number().exactOptional(),
   worsening: z

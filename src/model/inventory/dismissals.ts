@@ -26,6 +26,7 @@ export interface SiteProblems {
 const standingCauses: readonly ExposureCause[] = [
   'timer-off',
   'unscheduled',
+  'report-only',
   'off-during-runs',
   'package-hold',
   'setting',
@@ -148,6 +149,7 @@ function mayStillHold(dismissal: Dismissal, row: InventoryRow | undefined, { ver
   const { causeId } = dismissal;
   if (!causeId.startsWith(exposurePrefix)) return causeId.startsWith('doubt/');
   const isOneOf = (causes: readonly ExposureCause[]): boolean => causes.some((cause) => causeId.startsWith(`${exposurePrefix}${cause}/`));
-  if (isOneOf(['timer-off', 'unscheduled'])) return !verdicts.some((one) => isSameMachine(one, dismissal) && one.level === 'expected');
+  if (isOneOf(['timer-off', 'unscheduled', 'report-only']))
+    return !verdicts.some((one) => isSameMachine(one, dismissal) && one.level === 'expected');
   return isOneOf(standingCauses) || row?.isStopped === true;
 }

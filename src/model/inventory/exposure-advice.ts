@@ -86,6 +86,8 @@ export function explainExposure(
     }
     case 'unscheduled':
       return [`${what}, and no schedule covers it`, adviseRun('add it to a schedule, or patch it now')];
+    case 'report-only':
+      return [`${what}, and it is only checked`, adviseRun('to patch it')];
     case 'out-of-support':
       return [what, 'upgrade it to a supported release'];
     case 'package-hold':

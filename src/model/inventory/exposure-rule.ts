@@ -98,7 +98,7 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
     return { level: 'row-only', cause: 'none', countsFromMs: facts.isRefresh && !hasRunLately(row, nowMs) ? nowMs : fromMs };
 
   const ownHoldEndMs = row.hold === undefined ? -Infinity : (row.hold.untilMs ?? Infinity);
-  const choice = findChoice(exposure);
+  const choice = findChoice(exposure) ?? (row.isReportOnly === true && exposure.kind !== 'unreadable' ? 'report-only' : undefined);
   // A hold with an end date suppresses the machine's reminders, because it cannot be forgotten.
   if (choice !== undefined) return excuse(nowMs < ownHoldEndMs && ownHoldEndMs < Infinity ? 'row-only' : 'choice', choice);
   if (ownHoldEndMs === Infinity) return excuse('choice', 'machine-hold');

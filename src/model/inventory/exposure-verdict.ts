@@ -28,6 +28,7 @@ export const exposureCauses = [
   'drain',
   'not-started',
   'unscheduled',
+  'report-only',
   'machine-hold',
   'out-of-support',
   'package-hold',
@@ -49,9 +50,9 @@ export interface ExposureVerdict {
   /** The title of its row. */
   readonly machine: string;
   readonly vmid?: number | undefined;
-  readonly level: ExposureLevel;
   /** The name of a guest. */
   readonly name?: string | undefined;
+  readonly level: ExposureLevel;
   readonly cause: ExposureCause;
   /** What tells this cause from another of its kind, such as the names of held packages. */
   readonly causeDetails?: readonly string[] | undefined;

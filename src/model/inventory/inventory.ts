@@ -59,6 +59,8 @@ export interface InventoryRow {
    * True if every run also executes the machine's `update` command. The inventory does not track the application that this command updates.
    */
   readonly hasUpdateCommand?: true;
+  /** True with `upgrade: none`. No schedule includes such a machine. */
+  readonly isReportOnly?: true;
   /** It is missing if the machine has none, or if they are ignored. */
   readonly applications?: readonly Application[];
   readonly cveFixes: readonly CveFix[];
@@ -260,6 +262,10 @@ export const maxInventoryHistoryDays = 180;
 /** Returns true if the machine gets its updates only from runs that are started by hand. */
 export function isUnscheduled({ schedules }: Pick<InventoryRow, 'schedules'>): boolean {
   return schedules?.length === 0;
+}
+
+export function describeUnscheduled({ isReportOnly }: Pick<InventoryRow, 'isReportOnly'>): string {
+  return isReportOnly === true ? 'only checked (upgrade: none)' : 'no schedule patches it';
 }
 
 /** Returns a key that identifies a row across refreshes and is safe to use in a URL after encoding, such as `guest/101`. */

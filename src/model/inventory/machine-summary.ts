@@ -150,6 +150,7 @@ function outlastsRuns(exposure: Exposure): boolean {
 }
 
 function explainMissingRun(row: InventoryRow, timer: TimerOutlook | undefined): string | undefined {
+  if (row.isReportOnly === true) return undefined;
   // Only a hold without an end can be forgotten.
   if (row.hold !== undefined) return row.hold.untilMs === undefined ? 'it is on hold' : undefined;
   if (row.skipReason !== undefined) return 'the next run will skip it';

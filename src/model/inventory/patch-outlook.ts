@@ -28,7 +28,7 @@ export interface RefusedStart {
 export function applyOutlook({ row }: PatchOutlook, storedRows: readonly InventoryRow[]): InventoryRow {
   const stored = storedRows.find((one) => getInventoryRowId(one) === getInventoryRowId(row));
   if (stored?.title !== row.title || stored.enrolled !== row.enrolled || stored.isStopped !== row.isStopped) return row;
-  const { skipReason: _reason, schedules: _schedules, hold: _hold, exclusion: _exclusion, ...kept } = stored;
-  const { skipReason, schedules, hold, exclusion } = row;
-  return { ...kept, ...omitUndefined({ skipReason, schedules, hold, exclusion }) };
+  const { skipReason: _reason, schedules: _schedules, hold: _hold, exclusion: _exclusion, isReportOnly: _isReportOnly, ...kept } = stored;
+  const { skipReason, schedules, hold, exclusion, isReportOnly } = row;
+  return { ...kept, ...omitUndefined({ skipReason, schedules, hold, exclusion, isReportOnly }) };
 }

@@ -1,7 +1,7 @@
 /** Formats one machine's packages. */
 import { formatScheduleNames } from '../../model/schedules/schedule-status.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
-import { isUnscheduled, updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
+import { isUnscheduled, updateClasses, type PendingUpdate, describeUnscheduled } from '../../model/inventory/inventory.ts';
 import { findFixSourceAdvice, type AssessedRow } from '../../model/inventory/status.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
@@ -77,7 +77,7 @@ function listFacts(
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
   const restartNote = advice === undefined ? '' : rich`, but does not restart it for this; next: ${advice}`;
-  const included = isUnscheduled(row) ? 'no schedule patches it' : rich`includes it${by}${restartNote}`;
+  const included = isUnscheduled(row) ? describeUnscheduled(row) : rich`includes it${by}${restartNote}`;
   const { blocker, refusedStart } = skipReason === undefined ? (outlook ?? {}) : {};
   const nextRun = blocker === undefined ? included : `cannot start, because ${blocker.headline}`;
   const isDue = timer !== undefined && row.enrolled && row.exclusion === undefined && !isUnscheduled(row) && blocker === undefined;

@@ -1,6 +1,6 @@
 /** Formats the inventory for the terminal: a summary, and a table with one row per machine. */
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
-import { isUnscheduled, type Inventory, type InventoryRow } from '../../model/inventory/inventory.ts';
+import { isUnscheduled, type Inventory, type InventoryRow, describeUnscheduled } from '../../model/inventory/inventory.ts';
 import {
   assessInventory,
   isWatched,
@@ -216,7 +216,7 @@ function listRowNotes({
       reading?.keptBack.filter((name) => !reading.heldPackages.includes(name)),
     ),
     ...(leftOut === 0 ? [] : [`the "upgrade" setting excludes ${pluralize(leftOut, 'update')}`]),
-    ...(isUnscheduled(row) ? ['no schedule patches it'] : []),
+    ...(isUnscheduled(row) ? [describeUnscheduled(row)] : []),
     ...(skipReason === undefined || drainedSinceMs !== undefined
       ? []
       : [rich`the next run will skip it${isSkipExplained ? '' : rich` (${skipReason.why})`}`]),

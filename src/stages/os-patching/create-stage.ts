@@ -73,6 +73,7 @@ import type { RunContext } from '../../engine/context/run-context.ts';
 import { planResumedRestore, takeOverUnfinishedRestore } from './requested-rollback/resumed-restore.ts';
 import { planRequestedRollback } from './requested-rollback/plan.ts';
 import { readRestartRisks, withRestartRisks } from './restart-need/restart-risks.ts';
+import { skipReportOnlyMachines } from './machine/report-only.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -177,7 +178,7 @@ export function createOsPatchingStage(
   ) => StageSpecifics,
 ): MachinePatchStage {
   const select = (config: RunConfig, cluster: ClusterState) =>
-    skipGuestsWithoutBackup(skipCommandOnlyMachines(selectAll(config, cluster), config), config, cluster);
+    skipGuestsWithoutBackup(skipCommandOnlyMachines(skipReportOnlyMachines(selectAll(config, cluster), config), config), config, cluster);
   const selectForRun = ({ config }: Runtime, cluster: ClusterState) =>
     selectTargets(
       skipReservedMachines(skipGuestsOnFullPools(select(config, cluster), config, cluster), config, cluster),
@@ -250,8 +251,8 @@ export function createOsPatchingStage(
         ? undefined
         : {
             code: 'turn.skipped',
-            headline: why,
             blocker: 'settings',
+            headline: why,
             advice: rich`to plan it again: ${cmd`proxroll ${formatCommandWithScope('run', context.state())}`}`,
           };
     },
@@ -426,8 +427,8 @@ function addSkippedRestart(reason: SkipReason, restart: SkipReason | undefined):
  */
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {
-    why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but both this machine and ${by} have that address, so it is unclear which one serves them`,
     blocker: 'dependency',
+    why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but both this machine and ${by} have that address, so it is unclear which one serves them`,
     remedy: `in the configuration, assign the address to the machine that serves those disks: machines.NAME.host: ${address}`,
   };
 }

@@ -89,6 +89,7 @@ function redactRow(row: InventoryRow, permissions: AccountPermissions): Inventor
       reading: reading && redactReading(reading),
       readError: readError === undefined ? undefined : hiddenReason,
       schedules: isUnscheduled(row) ? [] : undefined,
+      isReportOnly: row.isReportOnly,
       skipReason: skipReason && { why: hiddenReason },
     }),
   };

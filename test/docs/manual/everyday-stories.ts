@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { buildServer, container, finishWithoutAlarm, getGuest, getSystem, isServiceRunning, lastDay } from './sites.ts';
 import { listKernels, listPending, listSubjects, listUpgrades, newKernel, oldKernel, pending, setUp } from './sites.ts';
 import type { Story } from './story.ts';
+import { firstDay } from './owner.ts';
 
 const site = buildServer();
 const allPending = ['libssl3t64', 'tzdata'];
@@ -135,6 +136,27 @@ export const everydayStories: readonly Story[] = [
       for (const number of [1, 2, 3]) await owner.follow(number);
       await finishWithoutAlarm(owner);
       assert.deepEqual(listPending(owner), { jellyfin: allPending, legacy: allPending });
+    },
+  },
+  {
+    page: 'how-to/leave-a-guest-out.md',
+    title: 'a guest that is only checked is reported monthly, and patched when it is named',
+    site,
+    async play(owner) {
+      await setUp(owner);
+      await owner.follow(4);
+      await owner.waitUntil(firstDay + 36);
+      assert.deepEqual(listPending(owner), { apps: allPending });
+      assert.deepEqual(
+        owner.messages.flatMap(({ message }) => (message.severity === 'info' ? [] : message.outcome)),
+        ['apps lacks security fixes', 'apps still lacks security fixes'],
+      );
+      assert.match(await owner.type('proxroll updates apps'), /only checked/);
+      await owner.type('proxroll status');
+      await owner.type('proxroll run type:ct --yes --now');
+      assert.deepEqual(listPending(owner), { apps: allPending });
+      await owner.type('proxroll run apps --yes --now');
+      assert.deepEqual(listPending(owner), {});
     },
   },
   {

@@ -21,6 +21,7 @@ import type { MachinePlan } from '../../../model/plan/plan.ts';
 import { findPlannedBackup, findReasonForNoSnapshot, takesSnapshot } from '../../../model/plan/protection.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
+import { isNamedByPerson } from './report-only.ts';
 
 /** Returns why the configuration forbids these steps, or `undefined` if it allows them. A forbidden restart is dropped elsewhere. */
 export function explainOutdatedPlan(
@@ -50,10 +51,14 @@ export function explainOutdatedPlan(
   const isNew = (use: SelectorUse) => isProtectionAddedSinceStart(use, protectedAtStart);
   const [mistyped] = first.guest !== undefined && guests.known ? findUnmatchedSelectors(config, guests.value, isNew) : [];
   if (mistyped !== undefined) return `${mistyped.path.join('.')} names a guest that does not exist (${mistyped.why})`;
+  const isReportOnly = getMachineSettings(config, machine).upgrade === 'none';
+  if (isReportOnly && !isNamedByPerson({ machine: first.machine, vmid: first.guest?.vmid, name }, config))
+    return 'it now has upgrade: none';
   const upgrades = steps.filter(isUpgradeStep);
   if (upgrades.length === 0) return undefined;
   if (config.upgrade === 'none') return 'upgrade is now set to none';
-  const { upgrade = config.upgrade, ...settings } = getMachineSettings(config, machine);
+  const settings = getMachineSettings(config, machine);
+  const upgrade = isReportOnly ? config.upgrade : (settings.upgrade ?? config.upgrade);
   const missing = findMissingProtection({ steps }, settings);
   if (missing !== undefined) return `it was planned without the ${missing} that the configuration now asks for`;
   if (upgrade === 'command' && !isCommandOnlyPlan({ steps })) return 'it was planned before it got upgrade: command';

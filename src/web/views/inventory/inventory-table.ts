@@ -1,6 +1,6 @@
 /** Renders the table of all nodes, guests and machines. Sorting and filtering use links, so they also work without JavaScript. */
 import { formatScheduleNames } from '../../../model/schedules/schedule-status.ts';
-import { isUnscheduled } from '../../../model/inventory/inventory.ts';
+import { isUnscheduled, describeUnscheduled } from '../../../model/inventory/inventory.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
 import {
   buildTableUrl,
@@ -136,7 +136,7 @@ function renderNextRunCell({ row }: SummarizedRow, areRunsSuspended: boolean): S
   if (drainedSinceMs !== undefined) return markup`<b class="warn">suspended</b> ${renderSmall('the node is drained')}`;
   if (row.hold !== undefined) return markup`<b class="warn">on hold</b>`;
   if (skipReason !== undefined) return markup`<b class="warn">skipped</b>`;
-  if (isUnscheduled(row)) return markup`not included ${renderSmall('no schedule patches it')}`;
+  if (isUnscheduled(row)) return markup`not included ${renderSmall(describeUnscheduled(row))}`;
   if (areRunsSuspended && row.kind === 'node') return markup`suspended ${renderSmall('until the drain ends')}`;
   const notes = [
     ...(schedules === undefined ? [] : [formatScheduleNames(schedules)]),

@@ -1,6 +1,6 @@
 /** Renders everything that the inventory knows about one machine, including its pending packages. */
 import { formatScheduleNames } from '../../../model/schedules/schedule-status.ts';
-import { isUnscheduled, updateClasses, type CveFix, type InventoryRow } from '../../../model/inventory/inventory.ts';
+import { isUnscheduled, updateClasses, type CveFix, type InventoryRow, describeUnscheduled } from '../../../model/inventory/inventory.ts';
 import { findFixSourceAdvice, type AssessedRow } from '../../../model/inventory/status.ts';
 import { describeKernelHold, describeWorsening, formatWorseningAdvice } from '../../../model/inventory/worsening.ts';
 import { pluralize } from '../../../model/text/format.ts';
@@ -82,7 +82,7 @@ function listFacts(
   const sourceAdvice = isOutOfSupport ? undefined : findFixSourceAdvice(row, whyUnknown);
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
   const scheduled = areRunsSuspended && row.kind === 'node' ? 'suspended until the drain ends' : rich`included${by}${restartNote}`;
-  const included = isUnscheduled(row) ? 'no schedule patches it' : scheduled;
+  const included = isUnscheduled(row) ? describeUnscheduled(row) : scheduled;
   return [
     ['Release', release?.name ?? 'unknown'],
     [
