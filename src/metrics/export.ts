@@ -45,7 +45,7 @@ import { readInventory } from '../engine/inventory/inventory-file.ts';
 import { collectInventory, type CollectedInventory } from '../inventory/refresh.ts';
 import { saveRefreshedInventory } from '../inventory/save.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
-import { knownValue, type QueryResult } from '../model/query-result.ts';
+import { knownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import { addInventoryToMetrics, omitOutdatedAllClear } from './inventory-metrics.ts';
 import { findDrainedNode } from '../engine/journal/drained-node.ts';
 import { hasNamedSchedules } from '../config/schedules.ts';
@@ -60,6 +60,7 @@ import type { MachineRecord } from '../model/records/machine-record.ts';
 import { getRunOutcome } from '../engine/outcome/outcome.ts';
 import { readExposureVerdicts } from '../engine/inventory/exposure-file.ts';
 import { updateExposureVerdicts } from '../inventory/judge-exposure.ts';
+import { readAttentionMetrics } from './attention-metrics.ts';
 
 export interface MetricsWriter {
   /**
@@ -101,6 +102,8 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
   let records: readonly MachineRecord[] | undefined;
   /** The run that an error has ended in this process. */
   let failedRun: string | undefined;
+  /** The verdict is left out while the run works, because it would read the runs and the timer at each event. */
+  let isFlushing = false;
   let isPollingApt = false;
   let queue: Promise<void> = Promise.resolve();
 
@@ -136,9 +139,10 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         inventory ??= await readInventory(store);
         const complete = inventory.known ? addInventoryToMetrics(metrics, inventory.value, runtime.config, clock.now()) : metrics;
         await write(
-          await formatPrometheusMetrics(
-            addDeadlinesToMetrics(omitOutdatedAllClear(complete, uninspected), runtime.config, clusterState, common.verdicts),
-          ),
+          await formatPrometheusMetrics({
+            ...addDeadlinesToMetrics(omitOutdatedAllClear(complete, uninspected), runtime.config, clusterState, common.verdicts),
+            ...(isFlushing ? await readAttentionMetrics(runtime, complete, valueOrDefault(inventory, undefined), false) : {}),
+          }),
         );
       })
       .catch(onTrouble);
@@ -205,6 +209,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
     waitForPending: () => Promise.resolve(),
     flush: async (isUrgent) => {
       const run = lastRun;
+      isFlushing = !isUrgent;
       if (run !== undefined && isInventoryDeferred(run))
         enqueueUpdate(async (history) => {
           uninspected = listAffectedMachines(run);
@@ -267,8 +272,9 @@ export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: Q
       areNodesScheduled: areAllNodesScheduled(runtime.config, clusterState),
     }),
   };
+  const attention = await readAttentionMetrics(runtime, metrics, inventory, isRunActive);
   return addDeadlinesToMetrics(
-    addInventoryToMetrics(metrics, inventory, runtime.config, inventory.refreshedAtMs),
+    addInventoryToMetrics({ ...metrics, ...attention }, inventory, runtime.config, inventory.refreshedAtMs),
     runtime.config,
     clusterState,
     verdicts,
