@@ -2,9 +2,8 @@
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { findOnPath } from '../support/required-programs.ts';
 
-/** These flags keep Chromium off the network: it resolves no name but localhost and starts no background service. */
+/** These flags keep Chromium off the network: it starts no background service. */
 const offlineFlags = [
-  '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1',
   '--disable-background-networking',
   '--disable-component-update',
   '--disable-quic',
@@ -12,10 +11,14 @@ const offlineFlags = [
   '--no-first-run',
 ];
 
-export async function launchBrowser(): Promise<Browser> {
+/** @param address - The only host besides localhost that it can reach. */
+export async function launchBrowser(address = '127.0.0.1'): Promise<Browser> {
   const executablePath = findOnPath('chromium');
   if (executablePath === undefined) throw new Error('chromium is not on PATH: apt-get install chromium');
-  return chromium.launch({ executablePath, args: [...offlineFlags, '--disable-gpu'] });
+  return chromium.launch({
+    executablePath,
+    args: [`--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE ${address}`, ...offlineFlags, '--disable-gpu'],
+  });
 }
 
 /** Opens a tab with its own cookies that accepts self-signed certificates. */

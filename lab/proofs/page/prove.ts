@@ -1,7 +1,7 @@
 /**
- * The `page` proof approves a plan in the browser, lets the timer execute it, and pauses and resumes the run there. The page
- * must come back by itself after its node reboots. The process that faces the network may read only runs, plans and the inventory, and may
- * write nothing.
+ * The `page` proof holds the cluster and approves a plan in the browser, lets the timer meet both, and pauses and resumes the run there. An
+ * open tab must come back by itself after its node reboots. The process that faces the network may read only runs, plans and the inventory,
+ * and may write nothing.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,6 +18,7 @@ import { createVerdict, type Verdict } from '../../verification/verdict.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../../cluster/simulated-cluster.ts';
 import { createPageVisitor } from './visitor.ts';
 import { installFakePvedaemon } from './fake-pvedaemon.ts';
+import { keepOverviewOpen } from './open-tab.ts';
 
 export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`page, ${suite}, ${nodes} nodes`);
@@ -36,13 +37,26 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   const sandboxAccess = joinLines((await captureAsOperator(cluster, sandboxProbeScript)).stdout);
 
   const anna = createPageVisitor(getFirstNodeAddress(cluster), 'anna@pam');
-  const holds = `${await anna.press('/', 'hold')}; ${await anna.press('/', 'unhold')}`;
+  const until = new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 10);
+  const held = await anna.press('/', 'hold', 60_000, { reason: 'freeze', until });
   await anna.press('/', 'look');
-  const approved = await anna.press('/plan', 'approve', 180_000);
+  await anna.press('/plan', 'approve', 180_000);
+  const beforeWithdrawal = (await anna.open('/plan')) ?? '';
+  await runAsOperatorOrThrow(cluster, 'proxroll approve --withdraw');
+  const afterWithdrawal = (await anna.open('/plan')) ?? 'no answer';
+  const approved = await anna.press('/plan', 'approve');
   const overview = await pollUntil('the overview', 60_000, () => anna.open('/'));
+  await runAsOperator(cluster, 'proxroll updates pve1; proxroll status; echo "exit $?"');
   const partialPlan = await pollUntil('the plan for an account with one node', 60_000, () =>
     createPageVisitor(getFirstNodeAddress(cluster), 'bob@pve').open('/plan'),
   );
+  await startServiceFromTimer(cluster);
+  const heldStart = await captureAsOperator(
+    cluster,
+    'while systemctl -q is-active proxroll; do sleep 1; done; journalctl -u proxroll --no-pager --output=cat; echo "$(ls /var/lib/proxroll/runs | wc -l) runs"',
+  );
+  const released = await anna.press('/', 'unhold');
+  const tab = await keepOverviewOpen(getFirstNodeAddress(cluster), 'anna@pam');
   await startServiceFromTimer(cluster);
   const beganMs = Date.now();
   const answered: number[] = [];
@@ -60,6 +74,10 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   }
   const ended = await waitForServiceEnd(cluster);
   const last = await pollUntil('the page after the run', 60_000, () => anna.open('/'));
+  const tabFaults = await tab.finish();
+  const [, runPath] = /href="(\/runs\/[^"]+)"/.exec(last) ?? [];
+  const [, upgradeLogPath = '/no-log'] = /href="([^"]+upgrade-pve1\.log)"/.exec((await anna.open(runPath ?? '/runs')) ?? '') ?? [];
+  const upgradeLog = (await anna.open(upgradeLogPath)) ?? 'no answer';
   isOver = true;
   await watching;
   const gaps = answered.slice(1).map((atMs, index) => atMs - (answered[index] ?? atMs));
@@ -83,8 +101,16 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
     ),
     createVerdict(
       'the sandboxed root process sets and ends a hold',
-      findMismatch(holds, /^Patching is on hold: no scheduled run will start .*; The hold was released/),
+      findMismatch(`${held}; ${released}`, /^Patching is on hold: no scheduled run will start until \w+ \d.*; The hold was released/),
     ),
+    createVerdict(
+      'the timer starts nothing during that hold, although a plan is approved',
+      findMismatch(heldStart.stdout, /on hold.*freeze, by anna@pam[^]*\b0 runs/),
+    ),
+    createVerdict('an approval that the terminal withdraws is gone at the next request', [
+      ...findMismatch(beforeWithdrawal, /Approved by anna@pam/),
+      ...findMismatch(afterWithdrawal, /^(?![^]*Approved by)[^]*Approve the plan/),
+    ]),
     createVerdict(
       'a check for updates fills the machine table',
       findMismatch(overview, /(needs? attention|ha(s|ve) updates)[^]*href="\/machines\/node\/pve1"/),
@@ -93,7 +119,10 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
       ...findMismatch(partialPlan, /<b>pve1<\/b>/),
       ...(partialPlan.match(/pve[2-9]|\b(?:vm|ct) \d+|id="do-/g) ?? []),
     ]),
-    createVerdict('a plan was approved on the page', findMismatch(approved, /The plan is approved/)),
+    createVerdict(
+      'a plan was approved on the page, which named the hold',
+      findMismatch(approved, /The plan is approved, but a hold skips/),
+    ),
     createVerdict('the timer ran the approved plan', findMismatch(log, /began on pve1 .* by the timer/)),
     ...(nodes === 1
       ? []
@@ -105,6 +134,8 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
         ]),
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
     createVerdict('the page reconnected after its node rebooted, and shows the result', findMismatch(last, /Last run: \d+ nodes? patched/)),
+    createVerdict('a tab that stayed open did so too', tabFaults),
+    createVerdict("the run's page has apt's log", findMismatch(upgradeLog, /<pre class="log">[^]*Setting up/)),
     createVerdict('turning the page off leaves nothing listening', left === 'inactive' ? [] : [left]),
   ];
   printSection(

@@ -8,7 +8,7 @@ export interface PageVisitor {
   /** Returns the page's HTML, or `undefined` if the server does not answer. */
   open(path: string): Promise<string | undefined>;
   /** Waits for a button to appear, presses it once, and returns the page's response. */
-  press(path: string, action: string, deadlineMs?: number): Promise<string>;
+  press(path: string, action: string, deadlineMs?: number, typed?: Readonly<Record<string, string>>): Promise<string>;
 }
 
 export function createPageVisitor(address: string, name: string): PageVisitor {
@@ -35,12 +35,12 @@ export function createPageVisitor(address: string, name: string): PageVisitor {
     });
   return {
     open: (path) => send(path),
-    press: async (path, action, deadlineMs = 60_000) => {
+    press: async (path, action, deadlineMs = 60_000, typed = {}) => {
       const fields = await pollUntil(`the button ${action} at ${path}`, deadlineMs, async () => {
         const [, form = ''] = new RegExp(`<form id="do-${action}"[^>]*>([^]*?)</form>`).exec((await send(path)) ?? '') ?? [];
         const inputs = [...form.matchAll(/name="([^"]*)" value="([^"]*)"/g)];
         if (inputs.length === 0) return undefined;
-        return new URLSearchParams(Object.fromEntries(inputs.map(([, field = '', value = '']) => [field, value])));
+        return new URLSearchParams({ ...Object.fromEntries(inputs.map(([, field = '', value = '']) => [field, value])), ...typed });
       });
       const answer = (await send('/wish', fields.toString())) ?? 'no answer';
       const output = /<h1 id="answer">([^<]*)<\/h1>\s*<p>([^<]*)/.exec(answer)?.slice(1).join(' ').trim() ?? answer;
