@@ -28,8 +28,9 @@ function vm(name: string, on: string, gib: number, more: Partial<GuestSpec> = {}
   return { kind: 'qemu', name, on, memoryBytes: gib * GiB, ...(more.inside === undefined ? {} : { config: { agent: '1' } }), ...more };
 }
 
+/** The containers of pve1 never migrate, and its ZFS pool keeps their snapshots, so that the visitor can roll one back. */
 function container(name: string, on: string, inside: OsSpec): GuestSpec {
-  return { kind: 'lxc', name, on, memoryBytes: GiB, inside };
+  return { kind: 'lxc', name, on, memoryBytes: GiB, inside, ...(on === 'pve1' ? { storage: 'local-zfs' } : {}) };
 }
 
 const debian10 = 'PRETTY_NAME="Debian GNU/Linux 10 (buster)"\nID=debian\nVERSION_ID="10"\nVERSION_CODENAME=buster\n';
@@ -109,18 +110,22 @@ export function backdateInventory(inventory: Inventory, lastRunMs: number): Inve
     const day = new Date(refreshedAtMs - daysAgo * dayMs).toISOString().slice(0, 10);
     return { day, securityUpdates: Math.round(share * openToday), unknownMachines: 0 };
   });
-  const getFirstSeenAtMs = (packageName: string) => refreshedAtMs - ((refreshedAtMs - lastRunMs) * (1 + (packageName.length % 3))) / 4;
+  const backdate = <T extends { readonly name: string }>(update: T) => ({
+    ...update,
+    firstSeenAtMs: refreshedAtMs - ((refreshedAtMs - lastRunMs) * (1 + (update.name.length % 3))) / 4,
+  });
   return {
     ...inventory,
     history: [...earlierDays, ...history],
-    rows: rows.map(({ reading, ...row }) =>
+    rows: rows.map(({ reading, fixHistory, ...row }) =>
       reading === undefined
         ? row
         : {
             ...row,
+            ...(fixHistory && { fixHistory: { ...fixHistory, open: fixHistory.open.map(backdate) } }),
             reading: {
               ...reading,
-              updates: reading.updates.map((update) => ({ ...update, firstSeenAtMs: getFirstSeenAtMs(update.name) })),
+              updates: reading.updates.map(backdate),
             },
           },
     ),

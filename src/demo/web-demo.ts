@@ -77,7 +77,7 @@ export async function startWebDemo({ seed, speed, version, clock, onError }: Web
     sendAction,
     isServiceActive: () => Promise.resolve(node.isServiceActive),
     banner:
-      'Demo: this cluster is simulated. Start a run: an update will break the guest “shop”, and proxroll will roll it back. Afterwards, you can roll “dns” back from its page.',
+      'Demo: this cluster is simulated. Start a run: an update will break “shop”, and proxroll will roll it back. Then try to roll “dns” back.',
   });
   return {
     handleRequest: withDemoLogin((request) =>
@@ -111,6 +111,7 @@ async function prepareNode(options: SimulatedNodeOptions, realClock: Clock): Pro
     if (path !== inventoryPath && path !== updateTrialsPath) node.disk.files.set(path, text);
   await fastForward(node, node.runCommand(['updates', '--refresh']), realClock);
   await fastForward(node, node.runCommand(['plan']), realClock);
+  await fastForward(node, node.runCommand(['web', 'summarize']), realClock);
   const inventory = await readInventory(node.disk.open());
   if (!inventory.known) throw new Error(`the demo has no inventory: ${inventory.why}`);
   node.disk.files.set(inventoryPath, serializeInventory(backdateInventory(inventory.value, lastSunday.clock.now())));

@@ -15,14 +15,15 @@ export async function serveWebDemo({ speed }: { readonly speed: number }) {
   const onError = (error: unknown) => void errors.push(error);
   const systemClock = createSystemClock();
   let pace: Pace = { state: 'free' };
-  let pendingPosts = 0;
+  let pendingRequests = 0;
+  let search: Promise<void> | undefined;
 
   const holdIfFound = async (): Promise<void> => {
     const sought = pace;
     if (sought.state !== 'seeking') return;
     const page = await demo.handleRequest({ method: 'GET', path: '/', headers: { host: 'localhost' }, body: '', from: '127.0.0.1' });
     const text = 'body' in page ? getPageText(page.body) : '';
-    if (!sought.patterns.every((pattern) => pattern.test(text))) return;
+    if (pace !== sought || !sought.patterns.every((pattern) => pattern.test(text))) return;
     pace = { state: 'held' };
     sought.onFound();
   };
@@ -31,16 +32,16 @@ export async function serveWebDemo({ speed }: { readonly speed: number }) {
     async sleep(ms, signal) {
       await systemClock.sleep(ms, signal);
       if (ms !== tickMs) return;
-      await holdIfFound();
-      // A button's action takes simulated time, so the simulation runs while one is being answered.
-      while (pace.state === 'held' && pendingPosts === 0 && signal?.aborted !== true) await systemClock.sleep(ms, signal);
+      // The root helper takes simulated time, so the simulation runs while a request waits for it.
+      search ??= holdIfFound().finally(() => (search = undefined));
+      await Promise.race([search, systemClock.sleep(ms, signal)]);
+      while (pace.state === 'held' && pendingRequests === 0 && signal?.aborted !== true) await systemClock.sleep(ms, signal);
     },
   };
   const demo = await startWebDemo({ seed: 1, speed, version: '1.2.3', clock, onError });
   const handleRequest = (request: WebUiRequest) => {
-    if (request.method !== 'POST') return demo.handleRequest(request);
-    pendingPosts++;
-    return demo.handleRequest(request).finally(() => pendingPosts--);
+    pendingRequests++;
+    return demo.handleRequest(request).finally(() => pendingRequests--);
   };
   const { url, close } = await startLoopbackServer(handleRequest, onError);
   return {

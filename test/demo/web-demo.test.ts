@@ -73,7 +73,7 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
       };
       await tab.goto(demo.url);
       await tab.getByText('Start now').click();
-      await Promise.all([demo.runUntil(/Pause between machines/), press('Start the run')]);
+      await Promise.all([demo.runUntil(/0 of \d+ machines done Pause between machines/), press('Start the run')]);
       await press('Pause between machines');
       // The page has no button to pause until the run has been resumed.
       const resumed = demo.runUntil(/Pause between machines/);
