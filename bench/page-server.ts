@@ -5,12 +5,13 @@ import { createHttpClient } from '../src/adapters/network/http-client.ts';
 import { startWebServer } from '../src/adapters/network/web-server.ts';
 import { createSystemClock } from '../src/adapters/process/system-clock.ts';
 import { createWebUiRequestHandler } from '../src/web/routes.ts';
+import { readFileVersion } from '../src/adapters/files/file-version.ts';
 
 const [, , folder = '', api = ''] = process.argv;
 const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${folder}/${name}`, 'utf8')));
 const handler = createWebUiRequestHandler({
-  store: createFileStateStore(`${folder}/state`),
+  store: { ...createFileStateStore(`${folder}/state`), readVersion: (path) => readFileVersion(`${folder}/state/${path}`) },
   http: createHttpClient(),
   clock,
   secret: 'secret',

@@ -87,6 +87,12 @@ export const webPageBenchmark: Benchmark = {
         waits.push(performance.now() - atMs);
       }
       const status = await readFile(`/proc/${String(server.pid)}/status`, 'utf8');
+      const answers: { readonly path: string; readonly ms: number; readonly cpuMs: number }[] = [];
+      for (const path of ['/', '/packages', '/runs', `/runs/${run}`, '/machines/node/pve2', '/machines/guest/100']) {
+        const [usedMs, atMs] = [await readProcessCpuMs(server.pid), performance.now()];
+        await once((await get(path)).resume(), 'end');
+        answers.push({ path, ms: performance.now() - atMs, cpuMs: (await readProcessCpuMs(server.pid)) - usedMs });
+      }
       const bytes = Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) * 1024;
       const peakBytes = Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1]) * 1024;
       const waitMs = computeMedian(waits);
@@ -104,6 +110,11 @@ export const webPageBenchmark: Benchmark = {
         { what: 'its peak', measured: formatMebibytes(peakBytes) },
         { what: 'CPU while a run is quiet', measured: `${(cpu * 100).toFixed(2)} % of a core` },
         { what: 'delay until a new event is sent', measured: formatSeconds(waitMs), budget: buildMaxBudget(waitMs, 1000, '1 s') },
+        ...answers.map(({ path, ms, cpuMs }) => ({
+          what: `first answer of ${path}`,
+          measured: `${formatSeconds(ms)} (CPU ${formatSeconds(cpuMs)})`,
+          budget: buildMaxBudget(ms, 1000, '1 s'),
+        })),
       ];
     } finally {
       server.kill();

@@ -60,7 +60,7 @@ import { renderRestrictedRunList, renderRunList } from './views/runs/run-list.ts
 import { renderPlanView } from './views/plan/plan.ts';
 import { getManualUrl, manualPagePath } from '../model/network/address.ts';
 import { knownValue, unknownValue } from '../model/query-result.ts';
-import { readMachineHistory } from './machine-history.ts';
+import { createMachineHistoryReader } from './machine-history.ts';
 import { renderMachineHistory } from './views/inventory/machine-history.ts';
 import { readRunResource } from './run-pages.ts';
 import { readSiteProblems } from '../engine/records/record-store.ts';
@@ -112,6 +112,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   );
   const root = createRootHelperClient(dependencies);
   const serveDashboardStatus = createDashboardStatusRoute(dependencies, loadViewData);
+  const readMachineHistory = createMachineHistoryReader(store);
   const serverStartedAtMs = clock.now();
   let latest: WebUiViewData | undefined;
   let loading: Promise<unknown> = Promise.resolve();
@@ -174,7 +175,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const { row } = machine;
     const { cache, problems } = data.stored;
     const planned = await readTargetPlan(findTargetPlanDigest(getMachineTarget(row), data));
-    const history = await readMachineHistory(store, row, cache).then(knownValue, (error: unknown) => unknownValue(String(error)));
+    const history = await readMachineHistory(row, data.stored).then(knownValue, (error: unknown) => unknownValue(String(error)));
     const site = problems.known ? await cache('site-problems', '', () => readSiteProblems(store)) : undefined;
     const buttons = [createMachineHoldButton(row, data), ...createDismissButtons(machine, site)];
     return renderMachineDetails(machine, inventory, data, {

@@ -1,5 +1,6 @@
 /** Answers "am I patched?" with a headline and a few totals. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { getInventoryRowId, type Inventory, type InventoryRow } from '../../../model/inventory/inventory.ts';
 import {
   assessInventory,
@@ -25,6 +26,8 @@ import { formatDateTime } from '../../../report/terminal/time-format.ts';
 
 export interface AssessedInventory extends InventoryAssessment, Omit<Inventory, 'rows'> {
   readonly rows: readonly SummarizedRow[];
+  /** It changes with each refresh, and with the state of any row. */
+  readonly version: string;
   /** They leave out the machines that proxroll leaves alone, such as stopped guests. */
   readonly totals: InventoryTotals;
   /** True if the account may see only part of the cluster, so rows and details have been removed. */
@@ -49,7 +52,13 @@ export function toDisplayedInventory(data: WebUiViewData, restrictedTo?: WebAcco
     const problems = restrictedTo && restrictProblems(facts.problems ?? [], stored.inventory, restrictedTo);
     const assessment = problems === undefined ? judged : keepVerdicts(assessInventory(inventory, nowMs, problems), judged.rows);
     const totals = sumRows(assessment.rows, (row) => !isLeftAlone(row));
-    return { ...inventory, ...assessment, totals, isRestricted: restrictedTo !== undefined, areRunsSuspended };
+    const states = [
+      inventory.refreshedAtMs,
+      areRunsSuspended,
+      assessment.rows.map(({ row, status, summary }) => [row.hold, status, summary]),
+    ];
+    const version = createHash('sha256').update(JSON.stringify(states)).digest('hex').slice(0, 16);
+    return { ...inventory, ...assessment, version, totals, isRestricted: restrictedTo !== undefined, areRunsSuspended };
   });
   return { ...assessed, attention };
 }

@@ -19,7 +19,6 @@ import { renderFilters, renderPager, renderSearchForm } from '../table-controls.
 import { getRowTone, wasLastUpdateUndone, type AssessedInventory, type DisplayedInventory } from './inventory-summary.ts';
 import { formatKernelPinAge } from '../../../model/kernels/kernel-pin.ts';
 import { exposureLabels, isLeftAlone, listStatusLabels, type SummarizedRow } from '../../../model/inventory/machine-summary.ts';
-import { createHash } from 'node:crypto';
 import { pluralize } from '../../../model/text/format.ts';
 import { countApplicationUpdates } from './applications.ts';
 
@@ -53,15 +52,7 @@ const columns: readonly (readonly [TableColumn, string, TableSelection['order']]
 
 /** Returns a text that changes whenever an open page should fetch the table again. */
 export function getInventoryTableVersion(inventory: DisplayedInventory, nowMs: number): string {
-  if (!inventory.known) return 'none';
-  const { refreshedAtMs, areRunsSuspended, rows } = inventory.value;
-  const facts = [
-    refreshedAtMs,
-    areRunsSuspended,
-    Math.floor(nowMs / maxTableAgeMs),
-    rows.map(({ row, status, summary }) => [row.hold, status, summary]),
-  ];
-  return createHash('sha256').update(JSON.stringify(facts)).digest('hex').slice(0, 16);
+  return inventory.known ? `${inventory.value.version}-${Math.floor(nowMs / maxTableAgeMs)}` : 'none';
 }
 
 export function renderInventoryTable(inventory: DisplayedInventory, selection: TableSelection, nowMs: number): SafeHtml {
@@ -158,7 +149,7 @@ function renderRelease({ row: { release }, isOutOfSupport }: SummarizedRow, nowM
 
 function renderUpdateCount({ row, counts, lastKnownCounts }: SummarizedRow, unknown: SafeHtml): SafeHtml {
   const outdated = countApplicationUpdates(row);
-  const applications = renderSmall(outdated === 0 ? '' : `+ ${pluralize(outdated, 'application')}`);
+  const applications = renderSmall(outdated === 0 ? '' : pluralize(outdated, 'application update'));
   if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.pending)} ${applications}`;
   const held = row.reading?.heldPackages.length ?? 0;
   return markup`${counts.pending} ${renderSmall(held === 0 ? '' : `${held} held`)} ${applications}`;

@@ -46,7 +46,7 @@ export function renderMachineHistory(
   const hasPast = patches.length + history.value.restorePoints.length + history.value.saves.length > 0;
   return markup`<section id="restore">${row.kind === 'guest' && hasPast ? markup`<h2>Restore points and saves</h2><div>${renderRollback(row, history.value, data, viewer)}</div>${renderCopies(row, history.value, hasFullView)}` : emptyHtml}</section>
     <section id="history">${rows.length === 0 ? emptyHtml : markup`<h2>History</h2>${renderPackageTable(['Run', 'Changes', 'Result'], rows)}`}
-    ${patches.length < maxShownPatches ? emptyHtml : markup`<p class="soft">For earlier updates: <code>proxroll history ${getMachineTarget(row)}</code></p>`}</section>`;
+    ${history.value.isPartial ? markup`<p class="soft">Reading older runs&hellip;</p>` : emptyHtml}${patches.length < maxShownPatches ? emptyHtml : markup`<p class="soft">For earlier updates: <code>proxroll history ${getMachineTarget(row)}</code></p>`}</section>`;
 }
 
 function renderPatch(patch: GuestPatch, title: string, hasFullView: boolean): SafeHtml {

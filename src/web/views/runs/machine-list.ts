@@ -54,7 +54,7 @@ function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
   return markup`<li class="${row.status}"><b>${row.machine}</b> ${renderAdvice(text)}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
 }
 
-function formatEndedTurn(row: MachineStatusRow, state: RunState): RichText {
+export function formatEndedTurn(row: MachineStatusRow, state: RunState): RichText {
   const result = getShownMachineResult(row, state);
   return row.done === undefined || result.remaining.length === 0
     ? formatMachineResult(result, row.tookMs)

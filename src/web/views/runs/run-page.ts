@@ -10,7 +10,7 @@ import { emptyHtml, escapeHtml, markup, type SafeHtml } from '../../../report/ht
 import { getRunAudit, listAuditLines } from '../../../report/run-report/audit-lines.ts';
 import { buildMachineStatusRows } from '../../../report/status/machine-rows.ts';
 import { describeProblem } from '../../../report/status/problem-text.ts';
-import { formatMachineResult, formatRunHeadline, getShownMachineResult } from '../../../report/status/results.ts';
+import { formatRunHeadline } from '../../../report/status/results.ts';
 import { listTemporaryChangeRecords } from '../../../report/status/temporary-changes.ts';
 import { formatDateTime } from '../../../report/terminal/time-format.ts';
 import type { WebUiStoredData } from '../../page-data.ts';
@@ -21,6 +21,7 @@ import { toSentenceCase } from '../sentence-case.ts';
 import { describePauseCause, renderChangesInPlace } from './run-leftovers.ts';
 import { outcomeTones } from './run-list.ts';
 import { describeOrigin } from './run.ts';
+import { formatEndedTurn } from './machine-list.ts';
 
 const maxUnfolded = 12;
 
@@ -35,10 +36,11 @@ export function renderRunPage(page: RunPage, stored: WebUiStoredData): SafeHtml 
   const { state, entries, logs } = page;
   const outcome = getRunOutcome(state);
   const rows = buildMachineStatusRows(state);
+  const failures = listProblemsOfRun(state);
   const heading = renderHeading({
     tone: outcomeTones[outcome],
     status: outcome,
-    context: describeOrigin(state),
+    context: describeOrigin(state, formatDateTime),
     title: toSentenceCase(
       formatRunHeadline(state),
       rows.map(({ machine }) => machine),
@@ -48,7 +50,7 @@ export function renderRunPage(page: RunPage, stored: WebUiStoredData): SafeHtml 
   });
   const machines = rows.map(
     (row) =>
-      markup`<li class="${row.status}"><b>${renderTitleLink(row.machine, stored)}</b> ${renderAdvice(formatMachineResult(getShownMachineResult(row, state), row.tookMs))}</li>`,
+      markup`<li class="${row.status}"><b>${renderTitleLink(row.machine, stored)}</b> ${failures.some(({ machine }) => machine === row.machine) && row.done !== undefined ? row.outcome : renderAdvice(formatEndedTurn(row, state))}</li>`,
   );
   const warnings = omitRepeatedWarnings(state.warnings).map(
     ({ subject, headline, advice }) => markup`<li><b>${subject}</b> ${headline}<p>${renderAdvice(advice)}</p></li>`,
@@ -59,7 +61,7 @@ export function renderRunPage(page: RunPage, stored: WebUiStoredData): SafeHtml 
       : markup`<li>${what} ${renderSmall(`from ${formatDateTime(takenAtMs)} to ${formatDateTime(returnedAtMs)}${detail === undefined ? '' : `, ${detail}`}`)}</li>`,
   );
   return markup`<article>${renderBackLink('/runs', 'All runs')}${heading}
-    <div>${listProblemsOfRun(state).map((problem) => renderFailure(problem, page, stored))}${renderChangesInPlace(state)}</div>
+    <div>${failures.map((problem) => renderFailure(problem, page, stored))}${renderChangesInPlace(state)}</div>
     ${renderList(
       'Pauses and requests',
       entries.flatMap((entry) => renderInterruption(entry, page)),

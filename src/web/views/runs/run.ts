@@ -235,8 +235,11 @@ function buildActionTile(isUrgent: boolean, detail: string): Tile {
   return { label: 'Action needed', value: isUrgent ? 'Now' : 'Yes', detail, tone: isUrgent ? 'bad' : 'warn' };
 }
 
-export function describeOrigin({ cluster, beganAtMs, by, reason, schedule }: RunState): string {
-  return `${cluster}, ${schedule === undefined ? '' : `schedule ${schedule.name}, `}started ${formatWeekdayTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}${formatReasonSuffix(reason)}`;
+export function describeOrigin(
+  { cluster, beganAtMs, by, reason, schedule }: RunState,
+  formatTime: (atMs: number) => string = formatWeekdayTime,
+): string {
+  return `${cluster}, ${schedule === undefined ? '' : `schedule ${schedule.name}, `}started ${formatTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}${formatReasonSuffix(reason)}`;
 }
 
 function formatProgress({ state, rows }: DisplayedRun): string {
