@@ -98,7 +98,7 @@ export function describeWarnings(
         describeMachines(level, toMachineRefs(machines, state), one, many).map((lead) => ({
           ...buildParagraph(level, '', details, steps),
           ...lead,
-          machines,
+          ...about,
         }));
       if (isDelay === true) return { ...buildParagraph('minor', `The guests of ${subject} were slow to leave or shut down`), ...about };
       if (isPlanChange === true)
