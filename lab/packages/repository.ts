@@ -27,7 +27,7 @@ export class LabAptRepository {
 
   /**
    * The hosts' apt sources, in the format of their release. Like a real node they have a Proxmox and a Debian source, but the
-   * latter is empty unless a proof fills it, and its security suite offers no update.
+   * latter offers no update unless a proof adds one.
    */
   get sources(): { readonly path: string; readonly text: string } {
     const entries = [
@@ -57,11 +57,12 @@ export class LabAptRepository {
     for (const spec of packages) archives.push(await buildDebArchive(spec, pool, join(this.folder, 'build')));
     await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'Proxmox');
     if (!(await exists(join(this.folder, 'debian/dists', this.suite)))) {
-      await this.#writeIndex(join(this.folder, 'debian'), 'main', 'Debian');
       const securityPool = join(this.folder, 'debian-security', this.#pool);
       await mkdir(securityPool, { recursive: true });
-      // apt keeps no list of an empty suite, so proxroll would not find this one.
-      await buildDebArchive({ name: 'lab-never-installed', version: '1.0-1' }, securityPool, join(this.folder, 'build'));
+      // apt keeps no list of an empty suite, so proxroll would not find these.
+      const placeholder = { name: 'lab-never-installed', version: '1.0-1' };
+      await this.addToDebian([placeholder]);
+      await buildDebArchive(placeholder, securityPool, join(this.folder, 'build'));
       await this.#writeIndex(join(this.folder, 'debian-security'), 'main', 'Debian', `${this.suite}-security`);
     }
     return archives;
