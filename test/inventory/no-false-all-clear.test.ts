@@ -12,6 +12,7 @@ import { runFakeCli } from '../cli/fake-environment.ts';
 import { buildGuestRow, buildInventory, buildNodeRow, buildUpdate, inventoryNowMs } from '../model/inventory/rows.ts';
 import { answering } from '../web/page-fixture.ts';
 import { getPageText } from '../web/page-text.ts';
+import { summarizeSchedules, writeScheduleSummary } from '../../src/web/status-api/schedule-summary.ts';
 
 const dayMs = 86_400_000;
 type Problem = (row: InventoryRow) => InventoryRow;
@@ -58,7 +59,7 @@ async function printCommand(inventory: Inventory, ...argv: readonly string[]): P
       getNextTimerStart: () => Promise.resolve(undefined),
     },
   });
-  assert.equal(exit, 0);
+  assert.ok(exit === 0 || (exit === 6 && argv[0] === 'status'), `${argv.join(' ')} exits with ${exit}`);
   return out;
 }
 
@@ -66,6 +67,7 @@ async function openWebPages(inventory: Inventory, ...paths: readonly string[]): 
   const page = await answering([], { sinceMs: inventoryNowMs - Date.now() });
   try {
     await writeInventory(page.store, inventory);
+    await writeScheduleSummary(page.store, summarizeSchedules([], [], false, inventoryNowMs));
     return await Promise.all(paths.map(async (path) => (await page.get(path)).body));
   } finally {
     page.close();

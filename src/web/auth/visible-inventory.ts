@@ -34,13 +34,14 @@ export function restrictProblems(
     .filter(({ machine, vmid }) =>
       vmid === undefined ? isNode(machine) && mayAuditNode(permissions, machine) : mayAuditGuest(permissions, vmid),
     )
-    .map(({ machine, vmid, kind, sinceMs, isUnwatched, isUnconfirmed, isOnlyHalfInstalled, dismissal, facts }) => ({
+    .map(({ machine, name, vmid, kind, sinceMs, isUnwatched, isUnconfirmed, isOnlyHalfInstalled, dismissal, facts }) => ({
       machine,
       kind,
       sinceMs,
       summary: hiddenReason,
       steps: [],
       ...omitUndefined({
+        name,
         vmid,
         isUnwatched,
         isUnconfirmed,

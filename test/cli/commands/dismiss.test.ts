@@ -63,7 +63,7 @@ test('the web UI dismisses only for an account that may stop the guest and delet
       for (const [path, text] of program.disk.files) await page.store.write(path, text);
       return (await page.get('/machines/guest/100', name)).body;
     };
-    assert.deepEqual([listActions(await read('auditor@pve')), listActions(await read('owner@pve'))], [[], ['dismiss']]);
+    assert.deepEqual([listActions(await read('auditor@pve')), listActions(await read('owner@pve'))], [[], ['hold-machine', 'dismiss']]);
 
     const action = { wish: 'dismiss', target: '100', reason: 'see ticket 7', until: '' } as const;
     assert.match(JSON.stringify(await program.wishes(action, accounts['auditor@pve'], 'auditor@pve')), /requires VM.PowerMgmt/);
@@ -74,8 +74,9 @@ test('the web UI dismisses only for an account that may stop the guest and delet
     assert.deepEqual(await program.wishes(action, accounts['owner@pve'], 'owner@pve'), { said: 'Its reminders have stopped' });
     assert.match(await print('updates 100'), /Dismissed by owner@pve .*: see ticket 7/);
     assert.match(getPageText(await read('auditor@pve')), /Dismissed by owner@pve .*: see ticket 7/);
-    assert.deepEqual(listActions(await read('owner@pve')), ['undo-dismissal']);
-    assert.doesNotMatch(await read('owner@pve'), /sudo|ticket 7/);
+    assert.deepEqual(listActions(await read('owner@pve')), ['hold-machine', 'undo-dismissal']);
+    assert.doesNotMatch(await read('owner@pve'), /sudo/);
+    assert.match(await read('owner@pve'), /Dismissed by owner@pve .*see ticket 7/);
     await program.wishes({ wish: 'undo-dismissal', target: '100' }, accounts['owner@pve'], 'owner@pve');
     assert.doesNotMatch(await print('updates 100'), /dismissed/);
   }));

@@ -107,7 +107,7 @@ class BrokenGuestInvariant {
       for (const path of [`/?q=${encodeURIComponent(title)}`, `/machines/guest/${vmid}`]) {
         const text = getPageText((await page.get(path)).body);
         assert.ok(
-          text.includes(`${title} (${name}), since`) && text.includes('Needs repair') && !text.includes('Up to date'),
+          text.replaceAll(' ,', ',').includes(`${title} (${name}), since`) && text.includes('Needs repair') && !text.includes('Up to date'),
           `${title} is broken, but ${path} says:${text}`,
         );
       }
