@@ -160,6 +160,13 @@ export const proofCatalog = {
     cost: { minutes: 25, cores: 0.25, memoryGib: 2 },
     guards: ['share/update/docker-compose'],
   },
+  'application-updates': {
+    usage: 'DEB',
+    summary: 'Compose projects as applications, with real Docker: new, unchanged and crashing images, a later project, a refusing registry',
+    variants: onTrixie,
+    cost: { minutes: 8 },
+    guards: ['src/stages/os-patching/applications/clients/installed.ts', 'src/stages/os-patching/applications/clients/registry.ts'],
+  },
   restarts: {
     usage: 'DEB',
     summary: "containers and units that were started by hand, across a guest's restart and its node's reboot, with real Docker",

@@ -1,4 +1,5 @@
 /** This file dispatches the commands that run inside the lab's namespaces. */
+import { proveApplicationUpdates } from '../proofs/compose/prove-applications.ts';
 import { proveAlertmanager } from '../proofs/alertmanager/prove.ts';
 import { proveApplications } from '../proofs/applications/prove.ts';
 import { proveApt } from '../proofs/apt/prove.ts';
@@ -70,6 +71,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   setup: proveSetup,
   nights: proveNights,
   compose: proveCompose,
+  'application-updates': proveApplicationUpdates,
   restarts: proveRestarts,
   distributions: proveDistributions,
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),

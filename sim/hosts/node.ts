@@ -56,6 +56,7 @@ export class SimNode {
   extraCsrNames: readonly string[] = [];
   readonly jobs = new Map<string, { log: string; exitCode?: number }>();
   updateCommand: UpdateCommandSpec = {};
+  applications: NonNullable<OsSpec['applications']> = {};
   /** The unit names of the running services. */
   services: readonly string[] = defaultDebianServices;
   /** The services that start at boot, whether or not they are running now. */
@@ -277,6 +278,7 @@ export function createPlainHost(
     failing = [],
     hanging = [],
     updateCommand = {},
+    applications = {},
     losesServices: _,
     hangsOnceUpgraded: __,
     answersAfterMs: ___,
@@ -306,6 +308,7 @@ export function createPlainHost(
   machine.startedByHand = startedByHand;
   machine.ephemeral = ephemeral;
   machine.updateCommand = updateCommand;
+  machine.applications = applications;
   const serving = { product, settings, changedByUpgrade: changesSettings, renamesLinks, alsoAt, oldSamba };
   Object.assign(machine.serving, serving);
   if (product !== undefined) machine.files.set(productMarkerFiles[product], '');

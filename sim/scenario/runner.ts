@@ -516,7 +516,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       ...(event.type === 'run.finished' ? { patchStates: capturePatchStates({ world }) } : {}),
     });
   const onEvent = (event: RunEvent, line: string, run?: string): void => {
-    printAgentLine(line);
+    if (event.type !== 'application.ended' || event.outcome.kind !== 'command') printAgentLine(line);
     if (event.type === 'run.began' || event.type === 'run.resumed') ignoreWindows = undefined;
     if (event.type === 'run.began' && timer !== undefined) cancellation = undefined;
     if (event.type === 'run.resumed' ? event.handover !== undefined : event.type === 'step.started' && event.step.endsWith('/reject'))

@@ -287,6 +287,8 @@ export interface OsSpec extends Pick<
   readonly losesServices?: readonly string[];
   /** What the machine's `update` command does. By default it succeeds after a minute. */
   readonly updateCommand?: UpdateCommandSpec;
+  /** The versions of its applications, by name. Without an entry, an application cannot say whether it has a new one. */
+  readonly applications?: Readonly<Record<string, ApplicationSpec>>;
   /** The time from the start of the guest until it accepts connections. */
   readonly answersAfterMs?: number;
   /** The kernel hangs at the first boot after a package was installed. */
@@ -311,7 +313,27 @@ export interface OsSpec extends Pick<
   readonly manager?: ProxyManagerSpec;
 }
 
+export interface ApplicationSpec {
+  /** It creates the application if no tag, service or container does. */
+  readonly kind?: 'community-script' | 'compose' | 'pihole';
+  /** The version at the start of the simulation. The default is 1.0. */
+  readonly installed?: string;
+  readonly released?: string;
+  /** Its script installs the release, but has no check that shows it. */
+  readonly hasNoCheck?: boolean;
+  /** The HTTP status with which its server refuses a check. */
+  readonly checkStatus?: number;
+  readonly folder?: string;
+  readonly isInPortainer?: boolean;
+  /** What its updater does with a new release, instead of the machine's `updateCommand`. */
+  readonly update?: UpdateCommandSpec;
+}
+
 export interface UpdateCommandSpec {
+  /** The command waits for something instead of working. */
+  readonly isIdle?: boolean;
+  /** The services that the command stops, and does not start again. */
+  readonly stops?: readonly string[];
   /** How long the command runs unless it is stopped. */
   readonly forMs?: number;
   readonly exitCode?: number;

@@ -1,4 +1,5 @@
 /** Inspects one node, guest or machine and fills in its inventory row. */
+import { addApplicationsToRow } from './applications.ts';
 import { aptUpdateArgv, heldPackagesQuery } from '../clients/apt/apt-get.ts';
 import { formatDpkgAudit, installedPackagesQuery } from '../clients/apt/dpkg.ts';
 import { getPackageListsFetchedAtMs, lastAptUpdateTimeQuery, packageListAgeQueries } from '../clients/apt/package-lists.ts';
@@ -100,7 +101,9 @@ export interface InspectedTarget {
 export async function inspectTarget(target: InventoryTarget, context: InspectionContext): Promise<InspectedTarget> {
   if (target.kind === 'listed-only') return { row: target.row };
   if (context.previous !== undefined) await trackInventoryFixes(target.row.title, context.previous, context.runtime.ports.store);
-  return target.kind === 'node' ? { row: await inspectNode(target, context) } : inspectGuestOrMachine(target, context);
+  if (target.kind === 'node') return { row: await inspectNode(target, context) };
+  const inspected = await inspectGuestOrMachine(target, context);
+  return { ...inspected, row: await addApplicationsToRow(inspected.row, target, context) };
 }
 
 async function inspectNode(

@@ -20,6 +20,8 @@ export const rebootReasons = ['kernel', 'system'] as const;
 export type RebootReason = (typeof rebootReasons)[number];
 
 export interface ClusterMetrics {
+  /** The verdict of `proxroll status`. */
+  readonly attention?: { readonly needsAttention: boolean; readonly machineCount: number };
   readonly version: string;
   readonly cluster: string;
   /** The URL of the Proxmox VE web interface. */

@@ -1,4 +1,5 @@
 /** Builds the notifications about missing security fixes, and about guests that nothing patches. */
+import { describeStuckApplications, type StuckApplication } from './application-news.ts';
 import type { ExposureCause, ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
 import { type InventoryRow, getRowMachine } from '../model/inventory/inventory.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
@@ -18,17 +19,20 @@ type Origin = Pick<NotificationMessage, 'cluster' | 'host' | 'atMs'>;
 export interface ExposureReport extends Pick<ExposureNews, 'groups' | 'ended'> {
   readonly newGuests: readonly InventoryRow[];
   readonly droppedGuests?: readonly InventoryRow[];
+  readonly stuckApplications?: readonly StuckApplication[];
 }
 
 const maxNamesInHeadline = 3;
 
 export function buildExposureNotifications(origin: Origin, report: ExposureReport): readonly NotificationMessage[] {
-  const { groups, ended, newGuests, droppedGuests = [] } = report;
+  const { groups, ended, newGuests, droppedGuests = [], stuckApplications: stuck = [] } = report;
+  const reasons = stuck.map(({ row, application: { name, blocker } }) => ({ name: row.title, value: `${name}: ${blocker?.reason}` }));
   return [
     ...(ended.length === 0 ? [] : [describeEnd(origin, ended)]),
     ...groups.map((group) => describeGroup(origin, group)),
     ...describeUnpatchedGuests(origin, newGuests, 'is new, and is not patched', 'are new, and are not patched'),
     ...describeUnpatchedGuests(origin, droppedGuests, 'is no longer patched', 'are no longer patched'),
+    ...(stuck.length === 0 ? [] : [buildMessage(origin, describeStuckApplications(stuck), reasons)]),
   ];
 }
 

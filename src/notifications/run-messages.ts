@@ -130,6 +130,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'steps.planned':
     case 'step.retried':
     case 'step.abandoned':
+    case 'application.ended':
     case 'copy.checked':
     case 'workloads.starting':
     case 'packages.added':

@@ -23,6 +23,7 @@ export function buildMarkedConfig(mark: Mark, variant: ConfigVariant): Readonly<
   const patching = (place: string) => ({
     checks: [`http://:80/${mark(`${place}check`)}`],
     update: `curl -u ${mark(`${place}login`)}:${mark(`${place}pass`)} ${'--silent '.repeat(5)}${mark(`${place}argument`)}\n${mark(`${place}second`)}`,
+    exclude_applications: [mark(`${place}application`)],
     hold_paths: [path(`${place}hold`)],
   });
   const monitoring = (place: string, more: object = {}) => {

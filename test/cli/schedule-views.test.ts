@@ -296,24 +296,23 @@ test('a run whose approved security update has left the repository is no success
   );
 });
 
-for (const upgrade of ['all', 'command'])
-  test(`with upgrade: ${upgrade}, a run whose update command declines is no success of its schedule, until the command works`, async () => {
-    const patch = `{ wiki: { upgrade: ${upgrade}, update: update-wiki } }`;
-    const { wiki, fireTimer, type, readSchedules, readMetrics } = await createSite('', '', '', patch);
-    await type('metrics');
-    wiki.updateCommand = { exitCode: 75 };
-    for (const day of ['02', '03']) {
-      assert.equal(await fireTimer(`2026-03-${day}T03:00`), 0);
-      assert.equal(wiki.apt.pending.length, upgrade === 'all' ? 0 : 1);
-      const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
-      assert.deepEqual([lastRun?.outcome, lastSuccessAtMs], ['finished', undefined]);
-    }
-    assert.match(await type('status --verbose'), /ct 110 \(wiki\): not patched, .* the update command declined to update \(exit code 75/);
-    assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-03T03:00'));
-    wiki.updateCommand = {};
-    await fireTimer('2026-03-04T03:00');
-    assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-06T03:00'));
-  });
+test('with upgrade: command, a run whose update command declines is no success of its schedule, until the command works', async () => {
+  const patch = '{ wiki: { upgrade: command, update: update-wiki } }';
+  const { wiki, fireTimer, type, readSchedules, readMetrics } = await createSite('', '', '', patch);
+  await type('metrics');
+  wiki.updateCommand = { exitCode: 75 };
+  for (const day of ['02', '03']) {
+    assert.equal(await fireTimer(`2026-03-${day}T03:00`), 0);
+    assert.equal(wiki.apt.pending.length, 1);
+    const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
+    assert.deepEqual([lastRun?.outcome, lastSuccessAtMs], ['finished', undefined]);
+  }
+  assert.match(await type('status --verbose'), /ct 110 \(wiki\): not patched, .* the update command declined to update \(exit code 75/);
+  assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-03T03:00'));
+  wiki.updateCommand = {};
+  await fireTimer('2026-03-04T03:00');
+  assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-06T03:00'));
+});
 
 test('a guest that is stopped or on hold is named, but its schedule does not become stale', async () => {
   for (const cause of ['stopped', 'on hold']) {

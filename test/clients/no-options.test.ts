@@ -1,3 +1,5 @@
+import { releaseChecksQuery, releaseQuery } from '../../src/stages/os-patching/applications/clients/releases.ts';
+import { imageDigestsQuery } from '../../src/stages/os-patching/applications/clients/registry.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as aptSimulation from '../../src/clients/apt/simulation.ts';
@@ -298,6 +300,9 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   startDetachedJobCommand: [(word) => plainJob.startDetachedJobCommand(word, ['true'])],
   startUpdateJobCommand: [(word) => startUpdateJobCommand({ run: word, command: 'true', timeoutS: 1 })],
   updateJobStateQuery: [updateJobStateQuery],
+  imageDigestsQuery: [(word) => imageDigestsQuery([{ registry: word, repository: 'wiki', tag: '1' }])],
+  releaseChecksQuery: [releaseChecksQuery],
+  releaseQuery: [(word) => releaseQuery({ file: word })],
   migrationPreconditionsQuery: [(word) => migrationPreconditionsQuery(word, 'qemu', 101)],
   pveshGetCommand: [pveshGetCommand],
   liveMigrationArgv: [(word) => guestTool.liveMigrationArgv(101, word, true)],

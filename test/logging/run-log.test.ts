@@ -139,6 +139,17 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
       'ct 120 (wiki): deleting snapshot proxroll-a',
     ],
   ],
+  'application.ended': [
+    [
+      {
+        type: 'application.ended',
+        subject: 'ct 120 (wiki)',
+        outcome: { kind: 'community-script', name: 'bookstack', result: 'updated', installed: '25.1', installedAfter: '25.2' },
+      },
+      'info',
+      'ct 120 (wiki): updated bookstack 25.1 -> 25.2',
+    ],
+  ],
   'workloads.starting': [
     [
       { type: 'workloads.starting', subject: 'ct 120 (wiki)', workloads: [{ kind: 'container', name: 'game' }] },

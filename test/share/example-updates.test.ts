@@ -16,7 +16,12 @@ async function runExample(name: string, args: readonly string[], programs: Reado
   for (const [program, body] of Object.entries(programs))
     writeFileSync(join(cwd, program), `#!/bin/sh\necho "$*" >>calls\n${body}\n`, { mode: 0o755 });
   const example = fileURLToPath(new URL(`../../share/update/${name}`, import.meta.url));
-  const { exitCode, stdout } = await execa(example, args, { cwd, env: { PATH: `${cwd}:/usr/bin:/bin` }, extendEnv: false, reject: false });
+  const { exitCode, stdout } = await execa(example, args, {
+    cwd,
+    env: { PATH: `${cwd}:/usr/bin:/bin`, HOME: cwd },
+    extendEnv: false,
+    reject: false,
+  });
   return { exitCode, lastLine: stdout.split('\n').at(-1), calls: readFileSync(join(cwd, 'calls'), 'utf8').trim().split('\n') };
 }
 
@@ -30,9 +35,9 @@ for (const [title, lines, code, expected] of [
   ['finds no installation', [error, exitError], 0, 75],
   ['refuses and then cleans up', [error, success], 0, 75],
   ['cannot be downloaded', ['curl: (6) Could not resolve host'], 0, 75],
-  ['reports an error halfway', [success, error], 0, 1],
+  ['reports an error before any change', [success, error], 0, 75],
   ['lacks disk space', [error], 114, 114],
-  ['fails', [success], 100, 100],
+  ['fails before any change', [success], 100, 75],
 ] as const)
   test(`community-scripts exits with ${expected} if the script ${title}`, async () => {
     const update = `clear\ncat >&2 <<'END'\n${lines.join('\n')}\nEND\nexit ${code}`;
@@ -58,7 +63,10 @@ test('community-scripts runs the update script that a community script has insta
   const cwd = mkdtempSync(join(root, 'case-'));
   writeFileSync(join(cwd, 'update'), `: https://example.org/community-scripts/ProxmoxVE/main/ct/wiki.sh; echo '${success}'`);
   const recipe = readFileSync(new URL('../../share/update/community-scripts', import.meta.url), 'utf8');
-  assert.equal((await execa('sh', ['-c', recipe.replaceAll('/usr/bin/update', `${cwd}/update`)])).stdout, success);
+  assert.equal(
+    (await execa('sh', ['-c', recipe.replaceAll('/usr/bin/update', `${cwd}/update`)])).stdout,
+    `${success}\nnothing was changed`,
+  );
 });
 
 test('community-scripts declines if the script that its argument names is missing', async () => {
@@ -97,14 +105,28 @@ for (const [title, outputs, exitCode, calls] of [
   });
 
 const noUpdate = '  ✔️  No update available: Wiki (2.5)';
-for (const [lines, isUnchanged] of [
-  [[noUpdate], true],
-  [['  ✔️  No update required. Wiki is already at v2.5'], true],
-  [[success, noUpdate], false],
+for (const [title, script, lastLine] of [
+  ['only reports a success', `echo '${success}'`, 'nothing was changed'],
+  ['writes a new version file', `echo 2.6 >~/.wiki; echo '${success}'`, success],
 ] as const)
-  test(`community-scripts says ${isUnchanged ? 'that nothing' : 'what'} was changed after: ${lines.join()}`, async () => {
-    const { lastLine } = await runExample('community-scripts', ['./update'], { update: `echo '${lines.join('\n')}'` });
-    assert.equal(lastLine, isUnchanged ? 'nothing was changed' : noUpdate);
+  test(`community-scripts ends with "${lastLine.trim()}" if the script ${title}`, async () =>
+    assert.equal((await runExample('community-scripts', ['./update'], { update: script })).lastLine, lastLine));
+
+for (const [title, end, exitCode] of [
+  ['exits with an error', 'exit 100', 100],
+  ['exits with the code of a refusal', 'exit 75', 1],
+  ['exits with 0', 'exit 0', 1],
+] as const)
+  test(`community-scripts fails, quotes the first error and restores the version file if a build fails and ${title}`, async () => {
+    const cwd = mkdtempSync(join(root, 'case-'));
+    writeFileSync(join(cwd, '.wiki'), '2.5\n');
+    writeFileSync(join(cwd, 'update'), `echo 2.6 >~/.wiki; echo '${success}\n${error}\n  ✖️  in line 9'; ${end}`);
+    const recipe = fileURLToPath(new URL('../../share/update/community-scripts', import.meta.url));
+    const result = await execa(recipe, ['./update'], { cwd, env: { HOME: cwd }, reject: false });
+    assert.deepEqual(
+      [result.exitCode, result.stdout.split('\n').slice(-2), readFileSync(join(cwd, '.wiki'), 'utf8')],
+      [exitCode, ['summary:', 'Refused'], '2.5\n'],
+    );
   });
 
 test('community-scripts counts packages that a script has upgraded silently as a change', async () => {

@@ -1,4 +1,5 @@
 /** The sites of the year: reference sites with the configurations that the manual recommends, with the suggested one, or with none. */
+import { withApplications } from './recipes.ts';
 import assert from 'node:assert/strict';
 import { GiB, type GuestSpec, type WorldSpec } from '../../sim/world/spec.ts';
 import { readRepositoryFile } from '../../docgen/existing-files.ts';
@@ -28,14 +29,16 @@ export interface YearSite {
 export function readYearSite(name: YearSiteName): YearSite {
   if (name === 'stock-zfs') {
     const backupJob = { storage: 'local', times: ['03:01', '02:58', '03:02'], isDueOn: (day: number) => isSunday(day + 4) };
-    return { name, kind: 'home', world: buildStockZfsWorld(), config: ownerSettings, backupJob };
+    const world = buildStockZfsWorld();
+    const scripted = [111, 113, 121, 122, 123].map((vmid) => world.guests?.[vmid]?.name ?? '');
+    return { name, kind: 'home', world: withApplications(world, scripted), config: ownerSettings, backupJob };
   }
   if (name === 'single-node' || name === 'home-cluster') {
     const storage = name === 'single-node' ? 'usb-backup' : 'nas-backup';
     const config = readSiteConfig('home').replaceAll('usb-backup', storage);
     const isDueOn = (day: number): boolean => isSunday(day + 4) || (name === 'home-cluster' && day >= 180);
     const backupJob = { storage, times: ['03:01', '02:58', '03:02'], isDueOn, excludedVmids: [101] };
-    return { name, kind: 'home', world: buildWorld(name, storage), config, backupJob };
+    return { name, kind: 'home', world: withApplications(buildWorld(name, storage), ['proxy', 'downloads']), config, backupJob };
   }
   const world = buildWorld('office', 'backup', { 113: { pool: 'databases' }, 121: { pool: 'linux' } });
   const backupJob = { storage: 'backup', times: ['03:01', '02:59', '03:02'], isDueOn: () => true };

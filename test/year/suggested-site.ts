@@ -16,5 +16,9 @@ export async function withSuggestedConfig(site: YearSite): Promise<YearSite> {
 
 export async function openYearSite(name: YearSiteName): Promise<YearSite> {
   const site = readYearSite(name);
-  return name === 'stock-zfs' ? withSuggestedConfig(site) : site;
+  if (name !== 'stock-zfs') return site;
+  const suggested = await withSuggestedConfig(site);
+  const config = suggested.config.replace(/^( +type:ct: \{)/m, '$1 applications: update,');
+  assert.notEqual(config, suggested.config);
+  return { ...suggested, config };
 }

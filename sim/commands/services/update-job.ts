@@ -1,6 +1,7 @@
 /** Simulates the scripts that start the administrator's `update` command as a background job and read its state. */
+import { findUpdatedApplication, hasNewRelease, installRelease, simulatedApplicationScripts } from './applications.ts';
 import { shippedRecipes } from '../../../src/model/recipes/shipped-recipes.mjs';
-import { startUpdateJobScript, updateJobStateScript } from '../../../src/stages/os-patching/clients/update-job.ts';
+import { maxDeadlineFactor, startUpdateJobScript, updateJobStateScript } from '../../../src/stages/os-patching/clients/update-job.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import { SimProcess, type SimProgram } from '../../hosts/process.ts';
 import { applyPackageInstall } from '../../packages/apt.ts';
@@ -10,6 +11,7 @@ import type { UpdateCommandSpec } from '../../world/spec.ts';
 export const simulatedUpdateJobScripts: ReadonlyMap<string, SimProgram> = new Map([
   [startUpdateJobScript, startUpdateJob],
   [updateJobStateScript, printUpdateJobState],
+  ...simulatedApplicationScripts,
 ]);
 
 /** A successful update of the application creates this file, so a rollback undoes it. */
@@ -30,7 +32,11 @@ function startUpdateJob({ world, node, argv, stdin: code }: SimProcess): number 
   world.log.record({ type: 'update-command', machine: node.name, job, command });
   const { updatedBy = command } = node.updateCommand;
   const process = new SimProcess(world, node, [supervisorName, job], '');
-  void superviseCommand(process, updatedBy === command ? node.updateCommand : {}, Number(timeoutS) * 1000, aptPreferences);
+  const application = findUpdatedApplication(world, node, command) ?? '';
+  const own = node.applications[application]?.update ?? (updatedBy === command ? node.updateCommand : {});
+  const behaviour = hasNewRelease(node, application) === false ? { forMs: 5000, unchanged: true } : own;
+  const timeoutMs = Number(timeoutS) * 1000 * (behaviour.isIdle === true ? 1 : maxDeadlineFactor);
+  void superviseCommand(process, { ...behaviour, application }, timeoutMs, aptPreferences);
   return 0;
 }
 
@@ -46,7 +52,7 @@ function describeCommand(job: string, code: string, script: string): string {
 /** If the machine goes down meanwhile, the job leaves no result. */
 async function superviseCommand(
   process: SimProcess,
-  behaviour: UpdateCommandSpec,
+  behaviour: UpdateCommandSpec & { readonly application: string },
   timeoutMs: number,
   aptPreferences: string,
 ): Promise<void> {
@@ -56,6 +62,7 @@ async function superviseCommand(
   const output = behaviour.unchanged === true ? [...prints, 'nothing was changed'] : prints;
   node.files.set(`${job}/log`, output.map((line) => `${line}\n`).join(''));
   node.processes.add(process);
+  node.services = node.services.filter((name) => behaviour.stops?.includes(name) !== true);
   const hasEnded = await process.wait(Math.min(forMs, timeoutMs));
   node.processes.delete(process);
   if (!hasEnded) return;
@@ -69,6 +76,8 @@ async function superviseCommand(
   }
   node.files.set(`${job}/result`, forMs > timeoutMs ? 'timed-out' : `exited ${exitCode}`);
   if (updatedBy !== undefined && exitCode === 0 && forMs <= timeoutMs) node.files.set(updatedApplicationFile, '');
+  if (exitCode === 0 && forMs <= timeoutMs && hasNewRelease(node, behaviour.application) === true)
+    installRelease(node, behaviour.application);
   if (requestsReboot) node.rebootRequired = [...new Set([...node.rebootRequired, 'application'])];
   breakApplications(node, breaks);
 }

@@ -1,4 +1,5 @@
 /** Copies the operating systems of guests and other machines from what was read when the real cluster was planned. */
+import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import { findMachineConfigByVmid, listConfiguredMachines, type MachineConfig } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
 import { formatGuestTitle } from '../../../src/model/guests/guest.ts';
@@ -15,13 +16,20 @@ import { buildDkmsFiles, buildDkmsPackages, buildFstabFile, buildMdstatFile, bui
 export function addOperatingSystemsToWorld(
   world: WorldSpec,
   { systems, selections }: PlanningRecord,
-  config: Pick<Config, 'machines'>,
+  config: Pick<Config, 'machines' | 'guests'>,
 ): WorldSpec {
   const patched = new Set(Object.values(selections).flatMap((selection) => selection.patched));
+  // The copy would see each version for the first time, and so make it wait again.
+  const hasDelay = [...Object.values(config.guests.patch), ...Object.values(config.machines)].some(
+    (entry) => typeof entry === 'object' && 'application_delay_days' in entry,
+  );
+  const hideVersions = (system: InspectedSystem): InspectedSystem =>
+    hasDelay ? { ...system, dueApplications: system.dueApplications?.map(({ target: _target, ...one }) => one) ?? [] } : system;
   // A machine without a turn still matters as a server, but its updates do not.
   const findSystem = (title: string): InspectedSystem | undefined => {
     const system = Object.hasOwn(systems, title) ? systems[title] : undefined;
-    return system === undefined || patched.has(title) ? system : { ...system, pending: emptyPackageSet };
+    if (system === undefined) return undefined;
+    return patched.has(title) ? hideVersions(system) : { ...system, pending: emptyPackageSet, dueApplications: [] };
   };
   const guests = Object.entries(world.guests ?? {}).map(([id, spec]): readonly [string, GuestSpec] => {
     const vmid = Number(id);
@@ -98,10 +106,22 @@ function buildOsSpec(system: InspectedSystem, kind: MachineConfig['kind'] | unde
       ...buildDkmsPackages(dkms),
       ...listAbsentPackages(pending),
     },
+    ...buildApplications(system),
     ...buildFullDisk(system),
     ...buildRiskSpec(riskFacts),
     ...(Object.keys(files).length === 0 ? {} : { files }),
   };
+}
+
+/** Only the applications that are due are copied. The simulator makes up the digests of images. */
+function buildApplications({ dueApplications = [] }: InspectedSystem): Pick<OsSpec, 'applications'> {
+  const toVersion = (text: string | undefined): string | undefined => /\d+(\.\d+)+/.exec(text ?? '')?.[0];
+  const entries = dueApplications.flatMap(({ kind, name, installed, target, folder }) => {
+    const from = toVersion(installed) ?? '1.0';
+    const released = target && [toVersion(target) ?? from, `${from}.1`].find((version) => version !== from);
+    return kind === 'command' ? [] : [[name, { kind, installed: from, ...omitUndefined({ released, folder }) }] as const];
+  });
+  return entries.length === 0 ? {} : { applications: Object.fromEntries(entries) };
 }
 
 /** A script that may request a reboot is assumed to do so. */

@@ -181,6 +181,7 @@ const osSchema = nodeSchema
         prints: z.array(z.string()).optional(),
         upgrades: z.enum(['all', 'without-pins']).optional(),
         unchanged: z.boolean().optional(),
+        'is-idle': z.boolean().optional(),
         'updated-by': z.string().optional(),
         'requests-reboot': z.boolean().optional(),
         breaks: z.array(z.string()).optional(),

@@ -96,7 +96,10 @@ export const deadlinesSchema = z
       'Timeout for moving, stopping or starting one guest (extended to at least 50 s per GB of memory, and likewise for its disks)',
     ),
     upgrade: minutesKey(120, 'Timeout for `apt-get dist-upgrade`'),
-    update: minutesKey(20, 'Time after which the `update` command of a guest or machine is stopped and counts as failed'),
+    update: minutesKey(
+      20,
+      "Time for which an application's updater or an `update` command may be idle before it is stopped. One that keeps working gets twelve times that",
+    ),
     reboot: minutesKey(30, 'Timeout for a node to reboot and respond again'),
     run: integerKey(1440, 1, 43_200, 'Time after which a run does not begin work on another node (pauses are not counted), in minutes.'),
     rejoin: minutesKey(

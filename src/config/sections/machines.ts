@@ -103,7 +103,7 @@ export const machineSettingKeys = {
   update: updateCommandSchema
     .optional()
     .describe(
-      'A shell command that updates the application, such as `pihole -up`, or `recipe:NAME`. It runs as root inside the machine in every run, before any restart. Exit code 0 means updated, and 75 means not now. `upgrade: security` does not limit it.',
+      'A shell command that updates the application, such as `pihole -up`, or `recipe:NAME`. It replaces `applications: update`, and runs weekly as root inside the machine, before any restart. Exit code 0 means updated, and 75 means not now. `upgrade: security` does not limit it.',
     ),
   hold_paths: holdPathsSchema
     .optional()

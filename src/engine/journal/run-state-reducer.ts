@@ -205,6 +205,8 @@ function reduceEvent(
       state.haActions.push(...listUnrecordedHaMoves(event, old.step.machine, state, at));
       return set === undefined || state.plan === undefined ? {} : { plan: replacePackageSet(state.plan, old.step.machine, set) };
     }
+    case 'application.ended':
+      return { applicationOutcomes: [...(state.applicationOutcomes ?? []), { subject: event.subject, outcome: event.outcome }] };
     case 'copy.checked':
       return { copyChecks: [...(state.copyChecks ?? []), { subject: event.subject, copy: event.copy }] };
     case 'packages.added': {

@@ -67,6 +67,7 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly haActions: readonly HaAction[];
   /** The packages that upgrades have taken on beyond those of their steps, oldest first. */
   readonly addedPackages: readonly RunEventPayload<'packages.added'>[];
+  readonly applicationOutcomes?: readonly RunEventPayload<'application.ended'>[];
   readonly copyChecks?: readonly RunEventPayload<'copy.checked'>[];
   /** The last node whose reboot was announced before its guests stopped. A pause calls that off. */
   readonly announcedReboot?: string | undefined;

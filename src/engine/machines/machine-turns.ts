@@ -2,6 +2,9 @@
  * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
  * run continues without it.
  */
+import { isSameApplication } from '../../model/applications/application.ts';
+import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
+import { listBlamedApplications } from '../records/applications.ts';
 import { Mutex } from 'async-mutex';
 import { allowsAutomaticRollback, maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback/automatic-guest-rollback.ts';
 import { PauseError } from '../../model/run/pause.ts';
@@ -309,6 +312,7 @@ function listCountedFailures(
     const turn = findMachinePlan(node, state);
     if (state.nodesDone.some((done) => done.machine === node && done.faultyPool !== undefined)) return false;
     if (stage.refresh === undefined || turn === undefined) return true;
+    if (hasOwnApplicationFailed(turn, machinePlans, context)) return false;
     const hasCommandFailed = hasCommandOfTurnFailed(turn, state);
     return countsTowardsFailureLimit({
       result: judgeTurn(node, state),
@@ -325,6 +329,16 @@ function listCountedFailures(
   const atLimit = findVersionsAtFailureLimit(records, []);
   const tried = counted.flatMap((node) => findMachinePlan(node, state)?.set?.changes ?? []);
   return [...new Set([...tried.flatMap((change) => atLimit.get(getVersionKey(change)) ?? []), ...counted])];
+}
+
+/** An application that no other machine gets is no danger to them. A turn that broke without a failed updater may be its packages' doing. */
+function hasOwnApplicationFailed(turn: MachinePlan, machinePlans: readonly MachinePlan[], context: RunContext): boolean {
+  const blamed = listBlamedApplications({ title: turn.machine }, context.state()).filter(({ kind }) => kind !== 'command');
+  const others = machinePlans.flatMap((other) =>
+    other.machine === turn.machine ? [] : (findPlannedUpdateCommand(other)?.applications ?? []),
+  );
+  if (blamed.length === 0 || blamed.some((one) => others.some((other) => isSameApplication(one, other)))) return false;
+  return blamed.some(({ result }) => result === 'failed') || (turn.set?.changes.length ?? 0) === 0;
 }
 
 async function skipMachine(

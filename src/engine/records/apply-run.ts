@@ -1,4 +1,5 @@
 /** Adds a run to the records of the machines. Journals of every release pass through here. */
+import { updateApplications } from './applications.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { type MachineRecord, findDamagingTurn } from '../../model/records/machine-record.ts';
 import { listOpenProblems, omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
@@ -32,6 +33,7 @@ type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 const runUpdates: readonly RunUpdate[] = [
   addCopiesOfRun,
   updateLastTurn,
+  updateApplications,
   updatePatchDates,
   updateHarmfulUpdate,
   addUnusedUpdates,

@@ -3,7 +3,7 @@ import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import { hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from '../outcome/outcome.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { listRemainingWorkNotes, wasOnlyWorkLeftUndone } from '../turns/remaining-work.ts';
+import { listApplicationOutcomes, listRemainingWorkNotes, wasOnlyWorkLeftUndone } from '../turns/remaining-work.ts';
 
 export function updatePatchDates(record: MachineRecord, state: RunState): MachineRecord {
   const turn = state.nodesDone.find(({ machine }) => machine === record.title);
@@ -16,11 +16,14 @@ export function updatePatchDates(record: MachineRecord, state: RunState): Machin
     !hasTurnFailed(turn) && turn.isSkippedForFault !== true && !ranOnlyUpdateCommand(turn) && !wasOnlyWorkLeftUndone(turn, state);
   // A turn that was skipped, or that failed at another step, says nothing about the command.
   const stillSinceMs = hasTurnFailed(turn) || wasTurnSkipped(turn, state) ? sinceMs : undefined;
+  const isLeft =
+    listRemainingWorkNotes(turn.machine, state).length > 0 ||
+    listApplicationOutcomes(turn.machine, state).some(({ kind, result }) => kind === 'command' && result === 'refused');
   const patchDates = {
     stage: turn.stage,
     failed: hasTurnFailed(turn) || isUnhealthyAtEnd(turn.machine, state),
     patchedAtMs: isPatched ? turn.atMs : patchedAtMs,
-    updatePendingSinceMs: listRemainingWorkNotes(turn.machine, state).length > 0 ? (sinceMs ?? turn.atMs) : stillSinceMs,
+    updatePendingSinceMs: isLeft ? (sinceMs ?? turn.atMs) : stillSinceMs,
   };
   return { ...record, patchDates };
 }

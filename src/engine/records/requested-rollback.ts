@@ -1,4 +1,5 @@
 /** Ends what a guest's record says about the runs that a person has taken back, and records what the guest lacks since. */
+import { holdUndoneApplications } from './applications.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { type GuestCopy, isSavedState } from '../../model/records/guest-copy.ts';
@@ -70,7 +71,7 @@ function forgetRuns(record: MachineRecord, runs: readonly string[]): MachineReco
     isReleased: true,
   });
   return {
-    ...record,
+    ...holdUndoneApplications(record, runs),
     unverified: record.unverified?.filter(isStanding),
     unfinished: record.unfinished?.filter((work) => isStanding(work) || work.result === 'skipped'),
     recheck: record.recheck && isStanding(record.recheck) ? record.recheck : undefined,

@@ -1,4 +1,5 @@
 /** Records what a turn has left unverified or unfinished, and ends the unfinished work that it has done. */
+import { hasFailedApplication, listBlamedApplications } from './applications.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isSecurityUpdate, type WithheldUpdate } from '../../model/packages/package-set.ts';
 import { listLeftOutUpdates, withholdingTexts } from '../../model/rejected-versions/rejection-text.ts';
@@ -189,7 +190,7 @@ function hasWorkSucceeded({ work, result, schedule }: UnfinishedWork, record: Ma
   const skipped = state.plan?.skippedMachines.find(({ subject }) => subject === title);
   if (turn === undefined && skipped === undefined) return isSameSchedule && state.phase === 'finished' && result === 'skipped';
   // Not every run includes the `update` command.
-  if (work === 'command') return turn?.ranUpdateCommand === true;
+  if (work === 'command') return turn?.ranUpdateCommand === true && (result !== 'failed' || !hasFailedApplication(record));
   if (result === 'failed' && isFailedUpdateWithheld(record, state)) return false;
   if (turn !== undefined) return lastTurn?.run === state.run;
   return (skipped !== undefined && isSkippedAsUpToDate(skipped)) || (isSameSchedule && result === 'skipped');
@@ -220,7 +221,8 @@ function addFailure(record: MachineRecord, state: RunState): MachineRecord {
   const steps = [...state.steps.values(), ...state.droppedSteps].filter(({ step }) => step.machine === title);
   const failedSteps = steps.filter(hasStepFailed).map(({ step }) => step);
   const { fault, advised } = describeTurn(listFailureNotes(title, state), undefined, record, state);
-  const work = failedSteps.some((step) => isStepOfKind(step, 'update-app')) ? 'command' : 'packages';
+  const isApplicationBlamed = listBlamedApplications(record, state).some(({ kind }) => kind !== 'command');
+  const work = isApplicationBlamed || failedSteps.some((step) => isStepOfKind(step, 'update-app')) ? 'command' : 'packages';
   const copies = result === 'failed' || result === 'damaged' ? fault.copies : [];
   const isCutOff = record.outage !== undefined && failedSteps.some((step) => isStepOfKind(step, 'refresh'));
   if (result === 'failed-unchanged' && (isCutOff || hasDownloadFailed(title, state)))

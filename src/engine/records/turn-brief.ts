@@ -1,4 +1,6 @@
 /** Extracts the facts from which a turn's problem is worded in short. */
+import { formatShortList } from '../../model/text/format.ts';
+import { listBlamedApplications } from './applications.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import type { MachineStepName } from '../../model/plan/machine-steps.ts';
@@ -35,9 +37,17 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
       wasVerified: wasVerifiedAfterFailure(title, state) || undefined,
       isUpdateCleared: state.nodesDone.some(({ machine, isUpdateBlamed }) => machine === title && isUpdateBlamed === false) || undefined,
       failedRollback,
+      application: describeBlamedApplications(title, state),
       rollback: findRollback(title, state),
     } as const),
   };
+}
+
+function describeBlamedApplications(title: string, state: RunState): TurnBrief['application'] {
+  const blamed = listBlamedApplications({ title }, state).filter(({ kind }) => kind !== 'command');
+  if (blamed.length === 0) return undefined;
+  const name = formatShortList(blamed.map((one) => one.name));
+  return { name, ...omitUndefined({ reason: blamed[0]?.why }), isVersionKnown: blamed.every(({ target }) => target !== undefined) };
 }
 
 /** A node's turn also counts as `failed` if only its reboot and its verification are left. */

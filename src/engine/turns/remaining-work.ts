@@ -1,3 +1,4 @@
+import type { ApplicationOutcome } from '../../model/applications/application-record.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { buildMachineStepId, getSiblingStepId } from './step-ids.ts';
 import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
@@ -47,9 +48,10 @@ export function hasUpdateCommandFailed(step: MachineStep, { steps }: Pick<RunSta
   return update?.status === 'done' && update.commandResult === 'failed';
 }
 
-/** Returns true if the machine's `update` command has succeeded and said that it changed nothing. */
-export function hasUpdateCommandChangedNothing(machine: string, state: Pick<RunState, 'steps'>): boolean {
-  return hasUpdateResult(machine, 'unchanged', state);
+/** Returns true if the machine's updaters have found nothing to do, or have refused without that being a fault. */
+export function hasUpdateCommandChangedNothing(machine: string, state: Pick<RunState, 'steps' | 'warnings'>): boolean {
+  const hasRefused = hasUpdateResult(machine, 'declined', state) && listRemainingWorkNotes(machine, state).length === 0;
+  return hasRefused || hasUpdateResult(machine, 'unchanged', state);
 }
 
 /** Returns true if the machine's `update` command has updated some applications, and declined to update others. */
@@ -62,4 +64,9 @@ function hasUpdateResult(machine: string, result: UpdateCommandResult, { steps }
     const update = steps.get(buildMachineStepId(stage, machine, 'update-app'));
     return update?.status === 'done' && update.commandResult === result;
   });
+}
+
+/** Lists what the turn's updaters have done, in their order. */
+export function listApplicationOutcomes(machine: string, state: Pick<RunState, 'applicationOutcomes'>): readonly ApplicationOutcome[] {
+  return state.applicationOutcomes?.flatMap(({ subject, outcome }) => (subject === machine ? outcome : [])) ?? [];
 }

@@ -1,4 +1,5 @@
 /** Lists what a machine's turn installs, with its `update` command as one of the updates, and which of that may have broken it. */
+import { describeApplicationAsUpdate, describeOutcomeAsUpdate, isApplicationUpdate } from '../../model/applications/application-record.ts';
 import { describeCommandAsUpdate, findRejectedUpdate, updateCommandName } from '../../model/rejected-versions/rejection-expiry.ts';
 import { stripArchitecture, type PackageChange } from '../../model/packages/package-set.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
@@ -6,7 +7,12 @@ import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import { listRollbackSuspects } from '../../model/run/guest-rollback.ts';
 import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
 import { getSiblingStepId } from './step-ids.ts';
-import { hasUpdateCommandChangedNothing, hasUpdateCommandFailed, listRemainingWorkNotes } from './remaining-work.ts';
+import {
+  listApplicationOutcomes,
+  hasUpdateCommandChangedNothing,
+  hasUpdateCommandFailed,
+  listRemainingWorkNotes,
+} from './remaining-work.ts';
 import { findWave } from '../journal/turn-waves.ts';
 import { listAutomaticRejections, type Rejection, type RejectionList } from '../../model/rejected-versions/rejection.ts';
 import { hasStepRole } from '../../model/plan/step.ts';
@@ -19,7 +25,8 @@ export function findMachinePlan(machine: string, { plan }: Pick<RunState, 'plan'
 export function listTurnUpdates(turn: Pick<MachinePlan, 'set' | 'steps'>): readonly PackageChange[] {
   const command = findPlannedUpdateCommand(turn);
   const upgrades = turn.set?.changes.filter(({ from }) => from !== undefined) ?? [];
-  return command === undefined ? upgrades : [...upgrades, describeCommandAsUpdate(command)];
+  if (command === undefined) return upgrades;
+  return [...upgrades, ...(command.applications?.map(describeApplicationAsUpdate) ?? [describeCommandAsUpdate(command)])];
 }
 
 /** Returns true if the `update` command has failed, whether or not the turn went on. */
@@ -38,7 +45,12 @@ export function listSuspectedUpdates(turn: MachinePlan, state: RunState): readon
   const hasRun = steps.some(({ id, updateCommand }) => updateCommand !== undefined && state.steps.get(id)?.status === 'done');
   const hasChanged = hasRun && !hasUpdateCommandChangedNothing(machine, state) && listRemainingWorkNotes(machine, state).length === 0;
   const isCommandSuspected = hasChanged || hasCommandOfTurnFailed(turn, state);
-  return listTurnUpdates(turn).filter(({ name }) => name !== updateCommandName || isCommandSuspected);
+  const applications = listApplicationOutcomes(machine, state).filter(
+    ({ kind, result }) => kind !== 'command' && (result === 'updated' || result === 'failed'),
+  );
+  return listTurnUpdates(turn)
+    .filter((update) => !isApplicationUpdate(update) && (update.name !== updateCommandName || isCommandSuspected))
+    .concat(applications.map(describeOutcomeAsUpdate));
 }
 
 /** Returns `undefined` unless the package manager has failed. The failure is repeated if it has failed at one of these versions before. */

@@ -48,7 +48,8 @@ function hasFailedToStart(command: string, exitCode: number, output: readonly st
 
 /** @param command - The command as it was run, if that is still known. */
 export function judgeUpdateCommand(end: UpdateCommandEnd, command = ''): UpdateCommandVerdict {
-  if (end.kind === 'timed-out') return { kind: 'failed', why: 'it exceeded its time limit (deadlines.update) and was stopped' };
+  if (end.kind === 'timed-out')
+    return { kind: 'failed', why: 'it made no progress within its time limit (deadlines.update) and was stopped' };
   if (end.kind === 'interrupted') return { kind: 'failed', why: 'it was interrupted, for example by a restart or a full disk' };
   if (end.exitCode === 0) return { kind: end.output?.at(-1) === unchangedLine ? 'unchanged' : 'ran' };
   const refusal = hasFailedToStart(command, end.exitCode, end.output ?? [])
@@ -57,6 +58,11 @@ export function judgeUpdateCommand(end: UpdateCommandEnd, command = ''): UpdateC
   const exit = `exit code ${end.exitCode}`;
   if (refusal === undefined) return { kind: 'failed', why: exit };
   return { kind: end.output?.at(-1) === partialLine ? 'partial' : 'declined', why: `${exit}: ${refusal}` };
+}
+
+/** A command that fails can also end with the line that says so. */
+export function hasChangedNothing({ kind }: UpdateCommandVerdict, end: UpdateCommandEnd): boolean {
+  return kind === 'declined' || (end.kind === 'exited' && end.output?.at(-1) === unchangedLine);
 }
 
 /** Returns true if the command's failure is already an open problem, and the machine has been seen to work since. */

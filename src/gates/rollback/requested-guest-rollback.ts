@@ -14,6 +14,8 @@ export const maxRollbackRequestAgeMs = 4 * 3_600_000;
 export interface PastGuestTurn extends UndoneTurn {
   /** The runs that it has taken back. An automatic rollback takes back its own. */
   readonly undoneRuns: readonly string[];
+  /** True if it has only run updaters, which have found nothing to do. */
+  readonly isEmpty?: boolean;
 }
 
 export type UndoneWork = Required<Pick<GuestRollback, 'runs' | 'updates' | 'suspects'>>;
@@ -36,7 +38,9 @@ export function chooseRollbackSnapshot(
   held: readonly GuestCopy[] = [],
   record?: MachineRecord,
 ): SnapshotChoice {
-  const others = listStandingTurns(turns).flatMap(({ run }) => snapshots.filter((copy) => copy.run === run));
+  const others = listStandingTurns(turns).flatMap(({ run, isEmpty }) =>
+    snapshots.filter((copy) => copy.run === run && (isEmpty !== true || held.includes(copy) || copy.name === named)),
+  );
   const last = turns
     .filter(({ run, updates, undoneRuns }) => updates.length + undoneRuns.length > 0 || others.some((one) => one.run === run))
     .at(-1);

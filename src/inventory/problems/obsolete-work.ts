@@ -25,7 +25,10 @@ export function endObsoleteWork(
   const hasEnded = hasSupportEnded(row?.release?.supportEndsOn, cluster.takenAtMs);
   const isObsolete = ({ work, result, schedule: name, isRefreshFailure }: UnfinishedWork): boolean => {
     if (isUnwatched) return result === 'skipped';
-    if (row !== undefined && work === 'command') return row.readError === undefined && row.hasUpdateCommand !== true;
+    if (row !== undefined && work === 'command')
+      return (
+        row.readError === undefined && row.hasUpdateCommand !== true && !row.applications?.some(({ blocker }) => blocker?.kind === 'failed')
+      );
     const schedule = name === undefined ? undefined : findSchedule(config, name);
     // A skip may also name a whole stage. The next run of its schedule decides about that.
     if (result === 'skipped' && schedule !== undefined && (row === undefined || name === unconfirmedSchedule)) return false;

@@ -1,4 +1,5 @@
 /** The words for an application that the terminal, the web UI and the notifications share. */
+import type { ApplicationOutcome } from './application-record.ts';
 import type { Application, ApplicationBlocker, ApplicationKind } from './application.ts';
 
 export const applicationKindLabels: Readonly<Record<ApplicationKind, string>> = {
@@ -28,6 +29,7 @@ export function formatAvailableVersion({ available }: Pick<Application, 'availab
 /** Says what happens to the application next, or why nothing does. It is empty if there is nothing to add to the versions. */
 export function describeApplicationState({ blocker, isManaged, available }: Application): string {
   if (blocker !== undefined) return `${blockerLabels[blocker.kind]}: ${blocker.reason}`;
+  if (available.state === 'unknown' && available.failingSinceMs !== undefined) return available.why;
   if (available.state === 'unknown') return `${isManaged ? 'tried weekly' : 'only reported'}: ${available.why}`;
   if (!isManaged) return 'only reported';
   return available.state === 'outdated' ? 'the next run updates it' : '';
@@ -37,4 +39,11 @@ export function describeApplicationState({ blocker, isManaged, available }: Appl
 export function formatApplicationChange({ name, from, to }: { name: string; from?: string | undefined; to?: string | undefined }): string {
   if (to === undefined || to === from) return from === undefined ? name : `${name} ${from}`;
   return `${name} ${from ?? 'unknown'} -> ${to}`;
+}
+
+export function describeApplicationOutcome({ kind, name: own, result, installed, installedAfter, why }: ApplicationOutcome): string {
+  const name = kind === 'command' ? 'its application' : own;
+  if (result === 'updated') return `updated ${formatApplicationChange({ name, from: installed, to: installedAfter })}`;
+  if (result === 'unchanged') return `${formatApplicationChange({ name, from: installed })} is unchanged`;
+  return `${result === 'failed' ? `the update of ${name} has failed` : `${name} was not updated`}: ${why}`;
 }

@@ -14,7 +14,14 @@ export type ApplicationKind = (typeof applicationKinds)[number];
 const availabilitySchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('current') }),
   z.object({ state: z.literal('outdated'), version: text, firstSeenAtMs: timeMs }),
-  z.object({ state: z.literal('unknown'), why: text }),
+  z.object({
+    state: z.literal('unknown'),
+    why: text,
+    /** It is set if the check has failed for a reason that may pass. */
+    failingSinceMs: timeMs.exactOptional(),
+    /** The new version that was known before that. */
+    lastSeen: z.object({ version: text, firstSeenAtMs: timeMs }).exactOptional(),
+  }),
 ]);
 export type Availability = Readonly<z.infer<typeof availabilitySchema>>;
 
@@ -49,5 +56,5 @@ export const applicationSchema = z.object({
 export type Application = Readonly<z.infer<typeof applicationSchema>>;
 
 export function isSameApplication(one: Pick<Application, 'kind' | 'name'>, other: Pick<Application, 'kind' | 'name'>): boolean {
-  return one.kind === other.kind && one.name === other.name;
+  return one.kind === other.kind && (one.kind === 'command' || one.name === other.name);
 }

@@ -48,7 +48,7 @@ export type TurnEnd =
  * | `owner`          | is the newest snapshot of a bad update, with `snapshot: keep`   | the administrator deletes it          |
  * | `repair`         | is from before damage that has been repaired or accepted        | the next update                       |
  * | `newest`         | is the newest                                                   | the next one                          |
- * | `last-update`    | is the backup from before the last update that changed anything | its date                              |
+ * | `last-update`    | is the backup from before the last update that changed anything | the next such update                  |
  * | `restart`        | is from before the first update that has never run              | that has run, and at least its date   |
  * | `turn`           | is the current run's snapshot                                   | its turn, or else the next run, ends it |
  */
@@ -180,10 +180,9 @@ function findReasonWithoutDate(copy: GuestCopy, record: MachineRecord, facts: Co
   if (held.includes(copy)) return stay('repair');
   if (newest.includes(copy)) return stay('newest');
   if (isBeforeRestart && new Set([...held, ...newest]).size < maxCopiesOfKind) return stay('restart');
-  // A night on which an `update` command finds nothing makes a newer backup too, but that one is no way back.
-  const untilMs = copy.atMs + (facts.keepDays ?? 0) * dayMs;
+  // A night on which an updater finds nothing makes a newer backup too, but that one is no way back.
   const isLastUpdate = own.filter(({ precedesUpdate }) => precedesUpdate === true).at(-1) === copy;
-  return isLastUpdate && (facts.keepDays ?? 0) > 0 && facts.nowMs < untilMs ? { stays: true, reason: 'last-update', untilMs } : undefined;
+  return isLastUpdate && copy.isObsolete !== true && facts.keepDays !== 0 ? stay('last-update') : undefined;
 }
 
 /** Returns true for a backup that may make room for the backup before the guest's next update. */

@@ -55,9 +55,7 @@ export interface InventoryRow {
   readonly skipReason?: { readonly why: RichText; readonly fix?: RichText };
   /** The schedules that install its updates. It is missing without named schedules, because the timer then includes every machine. */
   readonly schedules?: readonly string[];
-  /**
-   * True if every run also executes the machine's `update` command. The inventory does not track the application that this command updates.
-   */
+  /** True if runs execute the machine's `update` setting as it is written. */
   readonly hasUpdateCommand?: true;
   /** True with `upgrade: none`. No schedule includes such a machine. */
   readonly isReportOnly?: true;

@@ -60,6 +60,7 @@ export function mergeInventoryRow(fresh: InventoryRow, previous: InventoryRow | 
     ...omitUndefined({
       release: fresh.release ?? previous.release,
       reading: reading ?? previous.reading,
+      applications: reading === undefined ? previous.applications : fresh.applications,
       lastListRefresh: fresh.lastListRefresh ?? previous.lastListRefresh,
       lastPatchedAtMs: selectLastPatchTime(fresh, previous),
       fingerprint: fresh.fingerprint && { ...previous.fingerprint, ...fresh.fingerprint },

@@ -1,4 +1,5 @@
 /** What the stages after the nodes have read and decided while they planned. A rehearsal builds its copy of their machines from it. */
+import type { PlannedApplication } from '../applications/application-record.ts';
 import type { ThinPoolLimits } from '../storage/thin-pool.ts';
 import type { BackupVolume } from '../guests/backup.ts';
 import type { QueryResult } from '../query-result.ts';
@@ -19,6 +20,7 @@ export interface PlanningRecord {
 }
 
 export interface InspectedSystem {
+  readonly dueApplications?: readonly PlannedApplication[];
   readonly tool: PackageManager;
   readonly pending: PackageSet;
   /** What calls for a restart even before any update. */

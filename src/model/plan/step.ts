@@ -2,6 +2,7 @@
  * Defines the steps of a run. Steps are plain data: a plan lists them, the journal records them, and step handlers execute them. A step has
  * the same id, such as `pve/pve2/reboot`, in the plan, journal, log and report.
  */
+import type { PlannedApplication } from '../applications/application-record.ts';
 import type { VolumeBaseline } from '../storage/storage-redundancy.ts';
 import type { ExporterName } from '../packages/exporter.ts';
 import type { GuestKind, GuestIdentity } from '../guests/guest.ts';
@@ -240,6 +241,8 @@ export interface PlannedUpdateCommand {
   readonly sha256: string;
   /** The beginning of the command without secrets, for display. */
   readonly summary: string;
+  /** If this is set, the step runs a shipped recipe for each of these, and no command of the configuration. */
+  readonly applications?: readonly PlannedApplication[];
 }
 
 export interface NetworkDeviceRef {

@@ -1,4 +1,5 @@
 /** The facts that proxroll remembers about a node, guest or other machine. `open-problems.ts` derives its problems from them. */
+import { applicationRecordSchema } from '../applications/application-record.ts';
 import { z } from 'zod';
 import { guestCopySchema } from './guest-copy.ts';
 import { guestFingerprintSchema } from './guest-fingerprint.ts';
@@ -98,6 +99,7 @@ export const machineRecordSchema = z.object({
   /** Set while the machine reaches none of its repositories. */
   outage: faultSchema.optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),
+  applications: z.array(applicationRecordSchema).readonly().optional(),
   /** What turns have installed since the machine has needed a restart; see `unused-updates.ts`. */
   versionsAwaitingRestart: z
     .array(z.object({ name: z.string(), to: z.string(), run: z.string().optional() }))

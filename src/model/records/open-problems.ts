@@ -104,7 +104,8 @@ export function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
  * only informs the owner.
  */
 export function needsNothing(problem: MachineProblem): boolean {
-  const { setback, missingFix, isObstacleGone } = problem.facts ?? {};
+  const { setback, missingFix, isObstacleGone, application } = problem.facts ?? {};
+  if (application?.isVersionKnown === false) return false;
   return (worksAfterRollback(problem) || isObstacleGone === true) && setback === undefined && missingFix === undefined;
 }
 

@@ -43,6 +43,8 @@ const turnBriefSchema = z.object({
   isUpdateCleared: z.literal(true).optional(),
   /** An earlier update that had never run before the start that failed, and whether the turn's copy is from before it. */
   unusedUpdate: z.object({ description: z.string(), hasCopy: z.boolean() }).optional(),
+  /** The applications that are to blame. Without a known version, no run can tell when another attempt is worth its risk. */
+  application: z.object({ name: z.string(), reason: z.string().optional(), isVersionKnown: z.boolean() }).optional(),
   /** True if nothing has failed, but a person has taken the update back. */
   isTakenBack: z.literal(true).optional(),
   /** Names or counts those updates, if a security fix is among them. */

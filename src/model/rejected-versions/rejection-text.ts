@@ -1,4 +1,5 @@
 /** Words for rejections and withheld updates that several outputs share. */
+import { isApplicationUpdate } from '../applications/application-record.ts';
 import { formatSkippedUpdates } from '../cves/security-selection.ts';
 import { formatScheduleOption } from '../schedules/run-schedule.ts';
 import { formatList, formatShortList, pluralize } from '../text/format.ts';
@@ -149,7 +150,9 @@ export function isSuspectSetNamed(updates: readonly unknown[]): boolean {
 }
 
 /** Says how to get the updates that a person has taken back from a guest. */
-export function adviseOnTakenBackUpdates(vmid: number, updates: readonly PackageChange[]): RichText {
+export function adviseOnTakenBackUpdates(vmid: number, all: readonly PackageChange[]): RichText {
+  const updates = all.filter((update) => !isApplicationUpdate(update));
+  if (updates.length === 0) return rich`to try this version again: ${cmd`proxroll run ${vmid}`}`;
   const lift = cmd`proxroll reject --lift --machine ${vmid}`;
   if (updates.length === 1) return rich`to try ${updates[0]?.name === updateCommandName ? 'it' : 'them'} again: ${lift}`;
   return rich`${adviseListingSuspects(vmid)}; to try everything again: ${lift}`;

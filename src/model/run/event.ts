@@ -2,6 +2,7 @@
  * The events of a run. The journal, log, status, report, metrics and notifications are all derived from them. Optional fields may be
  * missing in a stored journal.
  */
+import type { ApplicationOutcome } from '../applications/application-record.ts';
 import type { AcceptedFinding } from './acceptance.ts';
 import type { ApprovalRecord } from './audit.ts';
 import type { PreRebootSummary } from '../cluster/node-summary.ts';
@@ -168,6 +169,7 @@ export type RunEvent =
       readonly stopping: readonly { readonly vmid: number; readonly title: string }[];
     }
   /** The run is about to start what ran in a machine before its restart, and does not start at boot. */
+  | { readonly type: 'application.ended'; readonly subject: string; readonly outcome: ApplicationOutcome }
   | { readonly type: 'workloads.starting'; readonly subject: string; readonly workloads: readonly WorkloadId[] }
   /** The run has looked up one of a guest's snapshots or backups, or is about to delete it. */
   | { readonly type: 'copy.checked'; readonly subject: string; readonly copy: CopyCheck }

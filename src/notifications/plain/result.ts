@@ -1,4 +1,6 @@
 /** Words the end of a run: what is down, what else needs the owner, and one line for what went well. */
+import { formatApplicationChange } from '../../model/applications/application-text.ts';
+import { listApplicationOutcomes } from '../../engine/turns/remaining-work.ts';
 import type { MachinePatchOutcome, RunState } from '../../engine/journal/run-state.ts';
 import { judgeFailedRollback } from '../../engine/outcome/turn-result.ts';
 import { hasRunFailures, hasTurnFailed, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
@@ -17,7 +19,7 @@ import { formatCauseWithoutAdvice, listCauses, toRemark, type Cause } from '../.
 import { listRemainingCauses, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
 import { formatRollbackTarget } from '../../model/run/rollback.ts';
-import { formatList } from '../../model/text/format.ts';
+import { pluralize, formatList } from '../../model/text/format.ts';
 import { cmd, type RichText } from '../../model/text/rich-text.ts';
 import { formatDrainOutcome } from '../../report/status/drain-status.ts';
 import { buildMachineStatusRows } from '../../report/status/machine-rows.ts';
@@ -261,6 +263,19 @@ function describeFinalCheck({ after, identities }: RunState): readonly Paragraph
   ];
 }
 
+/** Returns the predicates for one machine and for several, whose turns have only run updaters. */
+function describeCommands(machines: readonly string[], state: RunState): readonly [string, string] {
+  const outcomes = machines.flatMap((machine) => listApplicationOutcomes(machine, state)).filter(({ kind }) => kind !== 'command');
+  if (outcomes.length === 0) return ['ran its update command without trouble', 'ran their update commands without trouble'];
+  const changes = outcomes.flatMap(({ name, result, installed: from, installedAfter: to }) =>
+    result === 'updated' ? formatApplicationChange({ name, from, to }) : [],
+  );
+  const [only, second] = changes;
+  if (only === undefined) return ['had no application update', 'had no application update'];
+  const got = `got ${second === undefined && only.length <= 60 ? only : pluralize(changes.length, 'application update')}`;
+  return [got, got];
+}
+
 /** @param troubled - These machines have a paragraph of their own, and do not count as patched. */
 function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindings: boolean): readonly string[] {
   const { phase, rollback, guestRollback, manualNode, lastAtMs } = state;
@@ -275,7 +290,10 @@ function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindi
   const clauses = groupCompletedWork(rows, state).map(({ verb, machines }) => {
     const [first, second] = machines;
     const [one, many] = machines.every(({ done }) => done !== undefined && ranOnlyUpdateCommand(done) && done.hasNewerUpdates !== true)
-      ? ['ran its update command without trouble', 'ran their update commands without trouble']
+      ? describeCommands(
+          machines.map(({ machine }) => machine),
+          state,
+        )
       : [`was ${verb}`, `were ${verb}`];
     return second === undefined
       ? `${getShortName(toMachineRef(first?.machine ?? '', state))} ${one}`

@@ -35,7 +35,7 @@ const folders = [
 /** People name their hosts after applications, so the lists that recognise those add no words. */
 const applicationLists = ['model/database-detection/data-servers.ts', 'stages/os-patching/health/known-servers.ts'];
 /** For the same reason, messages lose these words. A command's output keeps them for its parser. */
-const applicationNames = ['vault', 'bao', 'openbao', 'grafana', 'haos', 'mariadb', 'nginx', 'postgres', 'truenas'];
+const applicationNames = ['vault', 'bao', 'openbao', 'grafana', 'haos', 'mariadb', 'nginx', 'pihole', 'portainer', 'postgres', 'truenas'];
 
 /** @param root The root of the repository. */
 export function readSources(root: string): Sources {

@@ -1,8 +1,9 @@
 /** Reports what each run has installed in a guest, and how that ended. */
+import { describeOutcomeAsUpdate, isApplicationUpdate } from '../../model/applications/application-record.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { judgeTurn } from '../../engine/outcome/turn-result.ts';
 import { getInstalledPackages, listRebootedMachines, wasRolledBack } from '../../engine/turns/machine-changes.ts';
-import { findDoubt, hasUpdateCommandChangedNothing } from '../../engine/turns/remaining-work.ts';
+import { listApplicationOutcomes, findDoubt, hasUpdateCommandChangedNothing } from '../../engine/turns/remaining-work.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isSecurityUpdate, type PackageChange } from '../../model/packages/package-set.ts';
 import { isSameGuest, type GuestFingerprint } from '../../model/records/guest-fingerprint.ts';
@@ -32,7 +33,7 @@ export interface GuestPatch {
   /** The guest's title at that time. */
   readonly machine: string;
   readonly result: GuestPatchResult;
-  /** After a rollback, these are the updates that it has taken back. */
+  /** After a rollback, these are the updates that it has taken back. Applications are among them. */
   readonly packages: readonly PackageChange[];
   readonly removed: readonly string[];
   readonly rebooted: boolean;
@@ -57,9 +58,13 @@ export function findMachinePatch(state: RunState, machine: string): GuestPatch |
   const turn = state.plan?.machines?.find(({ machine: title }) => title === machine);
   const done = state.nodesDone.find(({ machine: title }) => title === machine);
   const { changes, removals: removed } = getInstalledPackages(machine, state).set;
-  const packages = wasRolledBack(machine, state) ? (state.guestRollback?.updates ?? turn?.set?.changes ?? []) : changes;
+  const isUndone = wasRolledBack(machine, state);
+  const applications = listApplicationOutcomes(machine, state)
+    .filter((outcome) => outcome.kind !== 'command' && (outcome.result === 'updated' || (isUndone && outcome.result === 'failed')))
+    .map(describeOutcomeAsUpdate);
+  const packages = [...(isUndone ? (state.guestRollback?.updates ?? turn?.set?.changes ?? []) : changes), ...applications];
   const rebooted = done?.rebooted === true || listRebootedMachines(state).includes(machine);
-  const ranUpdateCommand = done?.ranUpdateCommand === true && !hasUpdateCommandChangedNothing(machine, state);
+  const ranUpdateCommand = done?.ranUpdateCommand === true && applications.length === 0 && !hasUpdateCommandChangedNothing(machine, state);
   const hasChanged = packages.length + removed.length > 0 || rebooted || ranUpdateCommand || state.rollback?.node === machine;
   if (result === 'verified' && !hasChanged) return undefined;
   return { run: state.run, atMs: done?.atMs ?? state.lastAtMs, machine, result, packages, removed, rebooted, ranUpdateCommand };
@@ -76,8 +81,10 @@ function judgePatch(machine: string, state: RunState): GuestPatchResult | undefi
 /** @param title - The guest's present title. */
 export function summarizeGuestPatch({ machine, packages, rebooted, ranUpdateCommand }: GuestPatch, title: string): string {
   const security = packages.filter(isSecurityUpdate).length;
+  const applications = packages.filter(isApplicationUpdate).length;
   return [
-    `${pluralize(packages.length, 'package')}${security === 0 ? '' : ` (${security} security)`}`,
+    `${pluralize(packages.length - applications, 'package')}${security === 0 ? '' : ` (${security} security)`}`,
+    ...(applications === 0 ? [] : [pluralize(applications, 'application')]),
     ...(ranUpdateCommand ? ['update command'] : []),
     ...(rebooted ? ['restarted'] : []),
     ...(machine === title ? [] : [`as ${machine}`]),

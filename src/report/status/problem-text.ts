@@ -38,7 +38,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
   const [condition, urgency] = judgeCondition(problem, grammar[0]);
   const { kind, isUnwatched, facts = {} } = problem;
   const isSkippedReboot = kind === 'unpatched' && facts.rebootObstacle !== undefined;
-  const causes = isSkippedReboot ? listObstacleEvidence(facts) : [describeCause(problem)];
+  const causes = isSkippedReboot ? listObstacleEvidence(facts) : listCauses(problem);
   const clauses = [
     ...causes,
     facts.earlierDamage && `its earlier damage also remains (${quote(facts.earlierDamage)})`,
@@ -103,12 +103,13 @@ function judgeCondition(problem: MachineProblem, forms: Grammar): readonly [stri
   }
 }
 
-function describeFailedUpdate(problem: MachineProblem, { was, lacks, works }: Grammar): string {
-  const { isTakenBack, missingFix, failedRollback } = problem.facts ?? {};
+function describeFailedUpdate(problem: MachineProblem, { was, has, lacks, works }: Grammar): string {
+  const { isTakenBack, missingFix, failedRollback, application } = problem.facts ?? {};
   if (failedRollback !== undefined) return `${was} not rolled back`;
   const lack = missingFix?.isCertain === true ? `, but ${lacks} security fixes` : '';
   if (isTakenBack === true) return `${was} rolled back on request${lack}`;
-  return worksAfterRollback(problem) ? `${was} rolled back and ${works}${lack}` : 'could not be updated';
+  if (worksAfterRollback(problem)) return `${was} rolled back and ${works}${lack}`;
+  return application === undefined ? 'could not be updated' : `${has} an application that could not be updated`;
 }
 
 function judgeDamage(problem: MachineProblem, { is, has, needs, its }: Grammar): readonly [string, Urgency] {
@@ -132,6 +133,15 @@ function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state, wasFoun
   return (
     code === 'reboot.deadline' || (vmid !== undefined && (code === 'rejoin.deadline' || wasFoundDown === true || state === 'failed-later'))
   );
+}
+
+/** An updater's own words come first, and what the verification has found follows. */
+function listCauses(problem: MachineProblem): readonly string[] {
+  const { application, code } = problem.facts ?? {};
+  if (application === undefined) return [describeCause(problem)];
+  const { name, reason } = application;
+  const update = reason === undefined ? `its application ${name} was updated` : `the update of ${name} failed (${quote(reason)})`;
+  return code === 'rejoin.deadline' ? [update, describeCause(problem)] : [update];
 }
 
 /** A record may have only the summary. */
@@ -209,6 +219,10 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
         ? [{ text: 'data written in that time is kept until you delete it. If you miss any, see', command: `proxroll saves ${vmid}` }]
         : [];
     const details = retrieval.length > 0 ? retrieval : [{ text: 'for the details, run', command: showAll }];
+    if (facts.application !== undefined) {
+      const wait = facts.application.isVersionKnown ? 'later runs wait for its next version' : 'later runs leave that application out';
+      return [{ text: `${wait}, and still install packages. To try again now, run`, command: `proxroll run ${vmid}` }, ...retrieval];
+    }
     if ((facts.rollback?.updateCount ?? 0) < 2)
       return facts.missingFix === undefined ? [{ text: describeLeftOutUpdate(facts) }, ...details] : retrieval;
     const text = `${needsNothing(problem) ? 'it needs nothing from you. Later' : 'later'} runs search for the bad package, which may take more rollbacks. To see the suspects, and name it if you know it, run`;

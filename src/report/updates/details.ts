@@ -1,4 +1,5 @@
 /** Formats one machine's packages. */
+import { formatApplicationDetails } from './applications.ts';
 import { formatScheduleNames } from '../../model/schedules/schedule-status.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
 import { isUnscheduled, updateClasses, type PendingUpdate, describeUnscheduled } from '../../model/inventory/inventory.ts';
@@ -52,6 +53,7 @@ export function formatMachineUpdates(
       ...(exposure.kind === 'held' ? wrapWithIndent(`  ${'fix'.padEnd(15)}`, formatPackageHoldAdvice(exposure, row.name), width) : []),
     ]),
     ...(updates.length === 0 ? [] : ['', ...(counts === undefined ? ['Last known updates:'] : []), ...formatPackageTable(updates, width)]),
+    ...formatApplicationDetails(row, width),
     ...formatTitledBlock('Updates that no run installs:', formatEntries(updates.flatMap(describeWithholding))),
     ...formatTitledBlock('CVEs named in the changelogs:', formatCvesOfPackages(updates, width)),
     ...formatTitledBlock(
@@ -111,7 +113,12 @@ function listFacts(
     ['due', isDue ? describeNextStart(row, timer) : ''],
     ['last start', refusedStart === undefined || blocker !== undefined ? '' : describeRefusedStart(row, refusedStart)],
     ['obstacle', obstacle?.why ?? ''],
-    ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
+    [
+      'application',
+      row.hasUpdateCommand && row.applications === undefined
+        ? 'not inspected; every run that includes the machine runs its update command'
+        : '',
+    ],
     ['fix', isOutOfSupport ? '' : (findFixSourceAdvice(row, whyUnknown) ?? '')],
     ['fix', worsening === undefined ? '' : formatWorseningAdvice(row.name)],
     ['fix', obstacle?.remedy ?? blocker?.advice ?? ''],

@@ -63,6 +63,7 @@ function buildMachineJson({ row, ...assessment }: SummarizedRow, withPackages: b
     worsening: row.worsening,
     skipReason,
     schedules: row.schedules,
+    applications: row.applications,
     ...(withPackages ? { packages: reading?.updates, cveFixes } : {}),
   };
 }

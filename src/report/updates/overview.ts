@@ -1,4 +1,5 @@
 /** Formats the inventory for the terminal: a summary, and a table with one row per machine. */
+import { formatApplicationOverview } from './applications.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
 import { isUnscheduled, type Inventory, type InventoryRow, describeUnscheduled } from '../../model/inventory/inventory.ts';
 import {
@@ -79,6 +80,10 @@ export function formatInventoryOverview(
     ...formatSummary(inventory, assessment, nowMs, options),
     '',
     ...formatTable(columns, rows, width),
+    ...formatApplicationOverview(
+      summarized.map(({ row }) => row),
+      width,
+    ),
     ...formatTitledBlock('Notes:', notes),
     '',
     ...(hasUnclassified

@@ -1,4 +1,7 @@
 /** Implements what the `guests` and `machines` stages share: refreshing package lists, planning, and reporting the patch status. */
+import { mayUpdateApplications } from './applications/selection.ts';
+import { readInventory } from '../../engine/inventory/inventory-file.ts';
+import { addDueApplications } from './applications/plan-applications.ts';
 import { excludeOtherMachinesAddresses, getGuestCleanUpMode } from '../../config/machine-settings.ts';
 import { formatShortList, pluralize } from '../../model/text/format.ts';
 import { providesQuorumVote } from '../../gates/disruption/dependencies.ts';
@@ -128,7 +131,12 @@ async function inspectAndPlan(
   runtime: Runtime,
   planAll: (inspected: readonly InspectedMachine[]) => Promise<StagePlan>,
 ): Promise<{ readonly inspected: readonly InspectedMachine[]; readonly plan: StagePlan }> {
-  const first = await Promise.all(machines.map((machine) => inspectMachineForPlan(machine, cluster, history, runtime)));
+  const first = await addApplications(
+    await Promise.all(machines.map((machine) => inspectMachineForPlan(machine, cluster, history, runtime))),
+    cluster,
+    history,
+    runtime,
+  );
   const plan = await planAll(first);
   const guestsWithoutRollback = plan.machines
     .filter((turn) => installsSuspectWithoutRollback(turn, history.suspicions, runtime.ports.clock.now()))
@@ -142,6 +150,28 @@ async function inspectAndPlan(
     ),
   );
   return { inspected, plan: await planAll(inspected) };
+}
+
+async function addApplications(
+  inspected: readonly InspectedMachine[],
+  cluster: ClusterState,
+  { records }: PatchHistory,
+  runtime: Runtime,
+): Promise<readonly InspectedMachine[]> {
+  const { ports, config } = runtime;
+  if (config.upgrade === 'none' || !inspected.some(({ machine }) => mayUpdateApplications(machine.settings))) return inspected;
+  const rows = valueOrDefault(await readInventory(ports.store), undefined)?.rows ?? [];
+  return Promise.all(
+    inspected.map(async ({ machine, inspection }): Promise<InspectedMachine> => {
+      if (inspection.kind === 'skipped' || !mayUpdateApplications(machine.settings)) return { machine, inspection };
+      const hostShell = { shell: ports.shell, host: getMachineConnectionTarget(machine, cluster, config) };
+      const previous = rows.find(({ title }) => title === machine.title)?.applications ?? [];
+      const due = await runOrReturnSkipReason(machine.title, runtime, () =>
+        addDueApplications(machine, config, { hostShell, records, previous, nowMs: ports.clock.now() }),
+      );
+      return 'why' in due ? { machine, inspection: { kind: 'skipped', reason: due } } : { machine: due, inspection };
+    }),
+  );
 }
 
 /** Returns why the machine is already due for a restart, unless that is meant to wait. */
@@ -217,6 +247,7 @@ export function createOsPatchingStage(
         if (inspection.kind === 'patchable')
           runtime.onSystemInspected?.(machine.title, {
             ...inspection,
+            ...omitUndefined({ dueApplications: machine.dueApplications }),
             addresses: inspection.identity.addresses,
             ...(await readExistingBackups(machine, cluster, runtime)),
             ...(await readSnapshotSpaceFacts(machine.guest, cluster, runtime.ports.shell)),

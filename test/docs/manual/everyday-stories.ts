@@ -219,17 +219,17 @@ export const everydayStories: readonly Story[] = [
   },
   {
     page: 'how-to/update-applications.md',
-    title: 'the applications are updated every night, and the check is made',
+    title: 'the applications are that cannot say are tried weekly, and the check is made',
     site: buildServer({ apps: { services: ['docker.service', 'nginx.service'] } }),
     async play(owner) {
       await setUp(owner);
       for (const number of [1, 2, 3]) await owner.follow(number);
       await finishWithoutAlarm(owner);
       const commands = owner.world.log.entries.flatMap(({ event }) => (event.type === 'update-command' ? event.command : []));
-      assert.ok(owner.program.http.sent.filter(({ request }) => request.url.startsWith('http://10.98.')).length >= 28);
-      const recipes = ['recipe:pihole', 'recipe:community-scripts', 'recipe:docker-compose /opt/immich'];
+      assert.ok(owner.program.http.sent.filter(({ request }) => request.url.startsWith('http://10.98.')).length >= 4);
+      const recipes = ['recipe:pihole', 'recipe:community-scripts', 'recipe:docker-compose --only immich /opt/immich'];
       for (const command of [...recipes, '/usr/local/sbin/update-vaultwarden'])
-        assert.ok(commands.filter((one) => one === command).length >= 14, command);
+        assert.ok([2, 3].includes(commands.filter((one) => one === command).length), command);
     },
   },
   {

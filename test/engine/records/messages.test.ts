@@ -60,8 +60,8 @@ test('a nightly command that changes nothing sends no notice and no result', asy
   await site.passNights();
   site.program.nextStartMs = Date.UTC(2026, 2, 3, 3);
   await site.program.clock.pass(3_600_000);
-  assert.match((await site.program.calls(['notify', 'plan'])).out, /nothing new/);
-  await site.passNights();
+  assert.match((await site.program.calls(['notify', 'plan'])).out, /there is nothing to do/);
+  await site.passNights(7);
   assert.deepEqual(takeMessages(site), []);
 });
 

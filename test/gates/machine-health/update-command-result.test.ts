@@ -24,7 +24,7 @@ test('treats every other exit code as a failure', () => {
 test('treats a command that did not end by itself as a failure', () => {
   assert.deepEqual(judgeUpdateCommand({ kind: 'timed-out' }), {
     kind: 'failed',
-    why: 'it exceeded its time limit (deadlines.update) and was stopped',
+    why: 'it made no progress within its time limit (deadlines.update) and was stopped',
   });
   assert.deepEqual(judgeUpdateCommand({ kind: 'interrupted' }), {
     kind: 'failed',

@@ -141,10 +141,10 @@ for (const [turnEnd, keepDays, fate] of [
       { ...fate, copy: plain('a') },
     ]));
 
-test('the backup before the last update outlasts newer ones that no change has followed, for the days of a snapshot', () => {
+test('the backup before the last update outlasts newer ones that no change has followed', () => {
   const copies = build({ backup, precedesUpdate: true }, { backup, precedesUpdate: true }, { backup }, { backup });
   assert.equal(listReasons(copies), 'needless last-update needless newest');
-  assert.equal(listReasons(copies, { nowMs: 3 * dayMs + 1 }), 'needless needless needless newest');
+  assert.equal(listReasons(copies, { nowMs: 30 * dayMs }), 'needless last-update needless newest');
   assert.equal(listReasons(copies, { nowMs: 0, keepDays: 0 }), 'needless needless needless newest');
 });
 

@@ -1,4 +1,4 @@
-intent: An update command that declines must be reported as remaining work, and the guest must keep its new packages and restart
+intent: An update command that declines must be reported with its words, and the guest must count as patched and get its restart
 world: three-nodes
 due: []
 guests:

@@ -1,3 +1,4 @@
+import { Repositories } from '../../year/repositories.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { storeSimRejections } from '../../../sim/cluster/rejections.ts';
@@ -79,9 +80,11 @@ test('shows a retry in the plan and in the rehearsal', async () => {
 test('keeps an approval valid when the rejection of a command ends before the run', async () => {
   const site = await FailingSite.create([{ updateCommand: { breaks } }, {}], withRecipe);
   await site.passNights(7);
+  new Repositories(site.program.world).publish([site.getSystem(111)], fix);
+  await site.print('updates', '--refresh');
   site.program.config += 'timer: approved-plans\n';
   assert.equal((await site.program.calls(['approve', '--schedule', 'nightly', '--yes'])).exit, 0);
-  assert.deepEqual(await site.passNights(1), ['111 update-app']);
+  assert.deepEqual(await site.passNights(1), ['111 libexpat1']);
 });
 
 test("keeps a person's rejection of a version that was also rejected automatically", async () => {

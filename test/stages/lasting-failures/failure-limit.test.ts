@@ -24,8 +24,8 @@ async function createWithoutRollbacks(systems: readonly OsSpec[], badVersions: r
 test('patches the other guests in the first night if failing recipes leave their guests working', async () => {
   const site = await FailingSite.create([failing, failing, { pending: [fix] }], "snapshot: true, update: 'recipe:community-scripts'");
   const [first = '', second] = await site.passNights(2);
-  assert.match(first, /112 libexpat1/);
-  assert.match(second ?? '', /^112 update-app(, 11[01] update-app){2}$/);
+  assert.match(first, /112 libexpat1.*112 update-app/);
+  assert.match(second ?? '', /^11[01] update-app, 11[01] update-app$/);
 });
 
 test('patches the other guests in the second night if failing recipes leave their guests unverified', async () => {

@@ -1,4 +1,5 @@
 /** Events inside a guest. */
+import type { ConditionKind } from '../observations.ts';
 import type { SimGuest } from '../../../sim/guests/guest.ts';
 import type { SimNode } from '../../../sim/hosts/node.ts';
 import { GiB, type GuestSpec, type UpdateCommandSpec } from '../../../sim/world/spec.ts';
@@ -21,7 +22,11 @@ export const applicationEvents = {
     releaseBadPackage,
   ),
   'recipe-fails': defineRecipeEvent('fails', () => ({ exitCode: 1, prints: ['error: the release archive was not found'] })),
-  'recipe-declines': defineRecipeEvent('declines', () => ({ exitCode: 75, prints: ['the script could not be downloaded'] })),
+  'recipe-declines': defineRecipeEvent(
+    'declines',
+    () => ({ exitCode: 75, prints: ['the script could not be downloaded'] }),
+    'circumstance',
+  ),
   'recipe-breaks': defineRecipeEvent('breaks its service', (unit) => ({ breaks: [unit] })),
   'guest-key-expires': defineGuestEvent(isGuestPatched, { days: [5, 150] }, (life, guest) =>
     expireVendorKey(life, guest.title, getSystem(guest)),
@@ -40,14 +45,15 @@ export function expireVendorKey(life: Life, machine: string, { apt, repositories
   return life.beginCondition('failure', machine, 'has a repository with an expired key', { symptom: 'EXPKEYSIG' }, renew);
 }
 
-function defineRecipeEvent(text: string, getBehaviour: (unit: string) => UpdateCommandSpec): EventKind {
-  // A suggestion has its recipes commented out.
-  const hasRecipe = ({ config }: YearSite, { name = '' }: GuestSpec): boolean => config.includes(`  ${name}: { update:`);
+function defineRecipeEvent(text: string, getBehaviour: (unit: string) => UpdateCommandSpec, kind: ConditionKind = 'failure'): EventKind {
+  const hasRecipe = ({ config }: YearSite, { kind, name = '', inside }: GuestSpec): boolean =>
+    config.includes(`  ${name}: { update:`) ||
+    (kind === 'lxc' && config.includes('applications: update') && Object.values(inside?.applications ?? {}).some((one) => !one.hasNoCheck));
   return defineGuestEvent(hasRecipe, { days: [2, 60] }, (life, guest) => {
     const system = getSystem(guest);
-    life.recipes.faults.set(system, { forMs: 5000, ...getBehaviour(getUnit(guest)) });
-    return life.beginCondition('failure', guest.title, `has a recipe that ${text}`, {}, () => {
-      life.recipes.faults.delete(system);
+    life.recipes.release(system, { forMs: 5000, ...getBehaviour(getUnit(guest)) });
+    return life.beginCondition(kind, guest.title, `has a recipe that ${text}`, {}, () => {
+      life.recipes.release(system);
       // The owner repairs what could not be rolled back.
       setServiceState(system, getUnit(guest), 'running');
     });

@@ -1,4 +1,5 @@
 /** Remembers which exposures and guests the receivers know of. The caller must hold the lock of the alerts. */
+import { findStuckApplications } from '../../../notifications/application-news.ts';
 import { z } from 'zod';
 import { readDismissals } from '../../../engine/inventory/dismissal-file.ts';
 import { readExposureVerdicts } from '../../../engine/inventory/exposure-file.ts';
@@ -18,6 +19,7 @@ const path = 'exposure-alerts.json';
 const fileSchema = z.object({
   reported: z.array(reportedExposureSchema).readonly(),
   knownGuests: z.array(knownGuestSchema).readonly().optional(),
+  mentionedApplications: z.array(z.string()).readonly().optional(),
   refreshedAtMs: z.number(),
 });
 
@@ -65,12 +67,19 @@ export async function claimExposureReport(
   const rows = inventory === undefined || inventory.guestListError !== undefined ? undefined : inventory.rows;
   const known = before.knownGuests;
   const { added = [], dropped = [], knownGuests = known } = rows === undefined ? {} : findUnpatchedGuests(known, rows);
-  await save(store, { reported, knownGuests, refreshedAtMs: occasion === 'refresh' ? nowMs : before.refreshedAtMs });
+  const earlier = before.mentionedApplications ?? [];
+  const { stuck = [], mentioned = earlier } = rows === undefined ? {} : findStuckApplications(earlier, rows);
+  await save(store, {
+    reported,
+    knownGuests,
+    ...(mentioned.length === 0 ? {} : { mentionedApplications: mentioned }),
+    refreshedAtMs: occasion === 'refresh' ? nowMs : before.refreshedAtMs,
+  });
   // The exclusion of a guest with an open problem has its own message.
   const droppedGuests = dropped.filter(
     (row) => !others.problems.some((problem) => problem.isUnwatched === true && problem.vmid === row.vmid),
   );
-  return { groups, ended, newGuests: added, droppedGuests, cluster: inventory?.cluster };
+  return { groups, ended, newGuests: added, droppedGuests, stuckApplications: stuck, cluster: inventory?.cluster };
 }
 
 async function markExposures(store: StateStore, named: readonly ExposureVerdict[], nowMs: number): Promise<void> {

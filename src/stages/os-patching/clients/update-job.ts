@@ -19,6 +19,8 @@ import type { ShellCommand } from '../../../ports/shell.ts';
 export const updateJobsFolder = '/var/lib/proxroll-update';
 const maxOutputBytes = 65_536;
 const maxLineLength = 500;
+/** A command that keeps working is stopped after this many timeouts. */
+export const maxDeadlineFactor = 12;
 
 /**
  * Supervises the command. Its arguments are the job's folder, the timeout in seconds and the name of its systemd unit, if it has one.
@@ -29,6 +31,8 @@ const maxLineLength = 500;
  * - `APT_CONFIG` gives the pins to every apt that the command starts. The file is emptied at the end, because daemons inherit the variable.
  * - The command, which may contain a secret, and a delivered recipe are removed before the result is written. After a crash, the next job
  *   removes them with the whole folder.
+ * - The timeout ends only a command that is idle. It is at work if it has used a twentieth of a core, or has written 10 kB a second, since
+ *   the last look. Docker's daemons count while it has a client of theirs. Spinners and polling loops stay below both.
  * - Processes that outlive a command which ended by itself are left alone, because they may be the application.
  */
 const supervisorScript = `cd "$1" && ln -s $$ pid || exit 0
@@ -60,7 +64,22 @@ stop() {
   exit 0
 }
 trap 'stop interrupted' TERM
-await $child "$seconds" || stop timed-out
+measure_work() {
+  cat /proc/[0-9]*/stat 2>/dev/null | awk -v session=$child '
+    { pid = $1; name = $2; sub(/.*\\) /, "") }
+    name ~ /^.(dockerd|containerd).$/ { daemons[pid] }
+    $4 == session { ticks += $12 + $13 + $14 + $15; own[pid]; if (name ~ /^.docker/) usesDocker = 1 }
+    END {
+      if (usesDocker) for (pid in daemons) own[pid]
+      for (pid in own) while ((getline line < ("/proc/" pid "/io")) > 0) if (sub(/^write_bytes: /, "", line)) bytes += line
+      printf "%d\\n", ticks / 5 + bytes / 10000
+    }'
+}
+looks=0 before=0
+until await $child "$seconds"; do
+  work=$(measure_work) && [ $((work - before)) -ge "$seconds" ] && [ $((looks += 1)) -lt ${maxDeadlineFactor} ] || stop timed-out
+  before=$work
+done
 wait $child; finish "exited $?"
 trap - TERM; await $reader 2; exit 0`;
 
@@ -116,6 +135,8 @@ fi`;
 
 export interface UpdateJob {
   readonly run: string;
+  /** Counts a run's jobs on the machine, which has one for each application. */
+  readonly index?: number;
   /** The `update` setting: a call of a recipe, or the administrator's shell code, which is passed on unchanged. */
   readonly command: string;
   readonly timeoutS: number;
@@ -123,12 +144,12 @@ export interface UpdateJob {
   readonly pins?: readonly WithheldVersion[];
 }
 
-function getJobFolder(run: string, parent: string): string {
-  return `${parent}/${assertValidRunId(run)}`;
+export function getJobFolder(run: string, parent: string, index = 0): string {
+  return `${parent}/${assertValidRunId(run)}${index === 0 ? '' : `-${index}`}`;
 }
 
-export function startUpdateJobCommand({ run, command, timeoutS, pins = [] }: UpdateJob, parent = updateJobsFolder): ShellCommand {
-  const folder = getJobFolder(run, parent);
+export function startUpdateJobCommand({ run, index, command, timeoutS, pins = [] }: UpdateJob, parent = updateJobsFolder): ShellCommand {
+  const folder = getJobFolder(run, parent, index);
   const recipe = findRecipeCall(command);
   // The shell reads the recipe instead of executing its file, because `/var` may be mounted with `noexec`.
   const code = recipe === undefined ? command : `exec sh ${posixQuoteAll([`${folder}/recipe`, ...recipe.arguments])}`;
@@ -149,9 +170,14 @@ export type EndedUpdateJob = { readonly output: readonly string[] } & (
 export type UpdateJobState = { readonly kind: 'absent' } | { readonly kind: 'blocked' } | { readonly kind: 'working' } | EndedUpdateJob;
 
 /** @param maskArguments - Gets the output before its lines are shortened, because half of an argument would not be recognised. */
-export function updateJobStateQuery(run: string, parent = updateJobsFolder, maskArguments: Redact = (text) => text): Query<UpdateJobState> {
+export function updateJobStateQuery(
+  run: string,
+  parent = updateJobsFolder,
+  maskArguments: Redact = (text) => text,
+  index = 0,
+): Query<UpdateJobState> {
   const query = textQuery<UpdateJobState>(
-    readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', updateJobStateScript, 'update-state', getJobFolder(run, parent)),
+    readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', updateJobStateScript, 'update-state', getJobFolder(run, parent, index)),
     (text, source) => {
       const [status = ''] = text.split('\n', 1);
       if (status === 'absent' || status === 'blocked' || status === 'working') return { kind: status };

@@ -47,6 +47,7 @@ export function compareHealth(
   extra: MissingItemMessages = {},
   isEngineUpdated = false,
   isRestartedByOwner = false,
+  stoppedByUpdater: readonly string[] = [],
 ): HealthComparison {
   const { lists } = now;
   const baseline = listBaselineWorkloads(before);
@@ -56,7 +57,7 @@ export function compareHealth(
     hasBooted,
     isEngineUpdated,
     isRestartedByOwner ? [] : listStartedByHand(baseline),
-  );
+  ).map((judged) => blameUpdater(judged, stoppedByUpdater));
   const portFacts = { before, now: lists, workloads, hasBooted };
   const tcpPorts = compareTcpPorts(portFacts);
   const closedPorts = [...tcpPorts, ...compareUdpPorts(portFacts)].filter(({ isOpen }) => !isOpen);
@@ -126,6 +127,15 @@ function addLosses(
     if (judged.finding?.weight === 'broken') return { ...judged, history, loss: toWorkloadLoss(judged, history) };
     return { ...judged, history, loss: judged.finding?.weight === 'doubtful' ? { kind: 'unexplained' } : undefined };
   });
+}
+
+/** A service that an application's updater has left down is not migrating its data, and nobody else has stopped it. */
+function blameUpdater(judged: ComparedWorkload, stopped: readonly string[]): ComparedWorkload {
+  const { subject, now, loss } = judged;
+  const isStillDown = loss?.kind === 'absence' && (now === undefined || now.state === 'stopped');
+  return isStillDown && subject.kind === 'service' && stopped.includes(subject.name)
+    ? { ...judged, loss: { ...loss, kind: 'failure' } }
+    : judged;
 }
 
 function compareAddresses(before: MachineHealthBaseline, now: MachineHealthBaseline): readonly Difference[] {

@@ -1,4 +1,5 @@
 /** Adds to what a machine says about itself what only others can see: its checks, and the storages that it serves. */
+import { listApplicationOutcomes } from '../../../engine/turns/remaining-work.ts';
 import { unattendedUpgradesService } from '../../../clients/apt/unattended-upgrades.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { findServedResourceRegressions, readServedResources } from '../../../engine/health/served-resources.ts';
@@ -97,7 +98,8 @@ export async function readHealth(
   const [observation, lost] = await Promise.all([observe(), findServedResourceRegressions(parseServedResources(before), context)]);
   const set = findMachinePlan(step.machine, context.state())?.set;
   const isEngineUpdated = set !== undefined && listContainerEngineUpdates(set).length > 0;
-  const own = compareHealth(before, observation, extra.missing, isEngineUpdated, moment === 'first-start');
+  const stopped = listApplicationOutcomes(step.machine, context.state()).flatMap(({ stoppedServices = [] }) => stoppedServices);
+  const own = compareHealth(before, observation, extra.missing, isEngineUpdated, moment === 'first-start', stopped);
   const edited = moment === 'turn' ? listEditedChecks(step, context) : [];
   const listLost = (isServerFault: boolean): readonly string[] =>
     lost.flatMap((entry) => (entry.isServerFault === isServerFault ? entry.text : []));

@@ -1,4 +1,5 @@
 /** Describes a guest or another machine that is not a node, and how to reach it. */
+import type { PlannedApplication } from '../../../model/applications/application-record.ts';
 import {
   overrideConfigWithMachineSettings,
   findMachineConfigByVmid,
@@ -19,6 +20,8 @@ import type { Finding } from '../../../model/run/finding.ts';
 export interface MachineToPatch {
   /** True if the run follows an approved plan that rules this machine's restart out. */
   readonly lacksRestartApproval?: true;
+  /** True if a failed update has left an application down, which a restart would start on data that it may have converted. */
+  readonly hasBrokenApplication?: true;
   /** What its restart would not bring back, once it has been inspected. */
   readonly restartRisks?: readonly Finding[];
   /** True if a rollback would leave the guest locked, so that only a person may ask for one. */
@@ -28,6 +31,8 @@ export interface MachineToPatch {
   /** The hostname by which other machines may refer to this machine. */
   readonly name: string;
   readonly settings: MachineSettings;
+  /** The applications that the run tries to update, once it has been inspected. */
+  readonly dueApplications?: readonly PlannedApplication[];
   readonly guest?: GuestFacts;
   readonly product?: ApplianceProduct;
 }

@@ -2,6 +2,7 @@
  * Plans the steps for patching a guest or another machine: upgrading its packages, restarting it if necessary, and verifying the result.
  * This file performs no I/O.
  */
+import { describePlannedApplication, planMachineCommand } from '../applications/plan-applications.ts';
 import { toSelectableGuest } from '../../../model/guest-selectors/selector.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { Config } from '../../../config/schema.ts';
@@ -15,7 +16,6 @@ import type { StorageDependentGuest, MachineStep, PackageManager } from '../../.
 import { createMachineStep, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import type { PlannedMachine } from '../../../engine/context/runtime.ts';
 import { getMachineId, type MachineToPatch } from '../machine/machine.ts';
-import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { describeRollbackLimit } from '../../../model/plan/rollback-limits.ts';
 import { listPackageNotes } from '../../../model/rejected-versions/rejection-text.ts';
 import { describePackageCount } from '../../../model/plan/package-changes.ts';
@@ -152,10 +152,9 @@ export function planMachinePatching(
   { before = [], afterUpgrade = [], afterRestart = [], afterVerification: afterProof = [] }: StageSpecificPatchStepsByPhase = {},
 ): PlannedMachine | undefined {
   const { guest, title: node, settings } = machine;
-  const updateCommand =
-    settings.update === undefined || pending.withheldCommand !== undefined ? undefined : planUpdateCommand(settings.update);
+  const updateCommand = pending.withheldCommand === undefined ? planMachineCommand(machine) : undefined;
   const changesSoftware = !isEmptyPackageSet(pending) || updateCommand !== undefined;
-  const engineUpdates = listComposeEngineUpdates(settings.update, pending);
+  const engineUpdates = listComposeEngineUpdates(machine, pending);
   const required = [
     ...listMachineRestartReasons(pending, restart, guest?.kind, kernels, loadedDrivers),
     ...(findDriverByName(tool)?.restartsServices === false && engineUpdates.length > 0 ? [`new ${engineUpdates.join(', ')}`] : []),
@@ -181,7 +180,9 @@ export function planMachinePatching(
   const lateReason = fixes.length === 0 ? undefined : describeRestartCauses(fixes);
   const notes = [
     ...(lateReason === undefined || (mayRestart && restartsForFixes) ? [] : [`will need a restart ${lateReason}`]),
-    ...(updateCommand === undefined ? [] : ['the plan cannot show what the configured update command will change']),
+    ...(updateCommand === undefined || updateCommand.applications !== undefined
+      ? []
+      : ['the plan cannot show what the configured update command will change']),
     ...(updateCommand === undefined ? [] : listCommandOnlyNotes(machine)),
     ...listPackageNotes(pending),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
@@ -220,7 +221,9 @@ export function planMachinePatching(
   const restartsBeforeCommand = engineUpdates.length > 0 && reasons.length > 0;
   const changes = [
     ...(isEmptyPackageSet(pending) ? [] : [describePackageCount(pending)]),
-    ...(updateCommand === undefined ? [] : [`update command (${updateCommand.summary})`]),
+    ...(updateCommand === undefined
+      ? []
+      : (updateCommand.applications?.map(describePlannedApplication) ?? [`update command (${updateCommand.summary})`])),
   ];
   // An empty package set stays in the plan if it records withheld or skipped updates, because the report would otherwise not mention those updates.
   const hasSet =
@@ -292,6 +295,7 @@ export function planMachinePatching(
 /** Returns why proxroll may not restart the machine, or `undefined` if it may. */
 export function findRestartBlocker(machine: MachineToPatch): string | undefined {
   if (machine.settings.reboot === 'never') return 'reboot is set to never';
+  if (machine.hasBrokenApplication === true) return 'its application has not been repaired since its failed update';
   return machine.lacksRestartApproval === true
     ? 'the approved plan does not restart it'
     : findRestartObstacle(machine.restartRisks)?.headline;

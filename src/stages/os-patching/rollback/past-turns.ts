@@ -1,4 +1,6 @@
 /** Reads from the journals what earlier runs have done to a guest. They may know it under another name. */
+import { hasChangedSoftware } from '../../../engine/records/run-copies.ts';
+import { hasUpdateCommandChangedNothing } from '../../../engine/turns/remaining-work.ts';
 import { findMachinePlan, listSuspectedUpdates } from '../../../engine/turns/turn-updates.ts';
 import type { PastGuestTurn } from '../../../gates/rollback/requested-guest-rollback.ts';
 import type { MachineStageName } from '../../../model/plan/machine-steps.ts';
@@ -51,6 +53,7 @@ export async function readPastTurns(
       stage: getStepStageName(step),
       isRollbackUnfinished: hasRollbackBegun(turn.machine, state) && !wasRolledBack(turn.machine, state),
       updates: hasMachineChanged(turn.machine, state) ? listSuspectedUpdates(turn, state) : [],
+      isEmpty: hasUpdateCommandChangedNothing(turn.machine, state) && !hasChangedSoftware(turn.machine, state),
       undoneRuns: wasRolledBack(turn.machine, state) ? (state.guestRollback?.runs ?? [run]) : undoneOutside.filter((one) => one === run),
     });
   }

@@ -1,4 +1,5 @@
 /** Rejects what has broken a guest, for that guest, so that later runs do not repeat it. `rejection-expiry.ts` decides how that ends. */
+import { isApplicationUpdate } from '../../../model/applications/application-record.ts';
 import { addFailedSet, RejectionListError } from '../../../clients/proxmox/cluster/rejections.ts';
 import {
   findFailedPackage,
@@ -31,6 +32,8 @@ export async function rejectVersionsOfFailedUpgrade(
   const state = context.state();
   const turn = findMachinePlan(title, state);
   if (guest === undefined || turn === undefined) return;
+  // An application waits by its own record. The next run installs the packages without it, which shows whether they are to blame too.
+  if (listSuspectedUpdates(turn, state).some(isApplicationUpdate) && !isLeftInstalled && state.guestRollback === undefined) return;
   const { shell, clock } = context.runtime.ports;
   const machine = String(guest.vmid);
   const isRequested = state.guestRollback !== undefined;

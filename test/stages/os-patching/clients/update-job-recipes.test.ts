@@ -31,13 +31,14 @@ async function runRecipe(ending: string, timeoutS = 600) {
 describe('the job of a recipe', { skip, concurrency: true }, () => {
   const shipped = readFileSync(new URL('../../../../share/update/community-scripts', import.meta.url), 'utf8');
   for (const [title, ending, timeoutS, expected] of [
-    ['succeeds', 'echo ✔ Updated', 600, { kind: 'exited', exitCode: 0, output: ['✔ Updated'] }],
-    ['fails', 'exit 9', 600, { kind: 'exited', exitCode: 9, output: [] }],
+    ['succeeds', 'echo ✔ Updated', 600, { kind: 'exited', exitCode: 0, output: ['✔ Updated', 'nothing was changed'] }],
+    ['fails', 'echo ✖ No space; exit 114', 600, { kind: 'exited', exitCode: 114, output: ['✖ No space', 'summary:', 'No space'] }],
     ['exceeds its time limit', 'sleep 600', 2, { kind: 'timed-out', output: [] }],
   ] as const)
     test(`delivers the script, passes its argument as text, and removes both if it ${title}`, async () => {
       const { end, delivered, left } = await runRecipe(ending, timeoutS);
-      assert.deepEqual(end, expected);
+      // The shell may report the end of its children.
+      assert.deepEqual('output' in end && { ...end, output: end.output.filter((line) => line !== 'Terminated') }, expected);
       assert.equal(delivered.trimEnd(), shipped.trimEnd());
       assert.equal(left.includes('recipe'), false);
       assert.equal(left.includes('command'), false);

@@ -69,6 +69,11 @@ describe('the job of an update command', { skip, concurrency: true }, () => {
     assert.equal(await isAlive(`${folder}/child`), false);
   });
 
+  testWithJobs('lets a command that is still working go on beyond the timeout', async ({ start, waitForEnd }) => {
+    await start('a', 'end=$(($(date +%s) + 5)); while [ $(date +%s) -lt $end ]; do seq 100000 >/dev/null; done; echo built', 2);
+    assert.deepEqual(await waitForEnd('a'), { kind: 'exited', exitCode: 0, output: ['built'] });
+  });
+
   testWithJobs('ends although a daemon keeps its output open, and leaves the daemon running', async ({ folder, start, waitForEnd }) => {
     await start('a', `while [ -d ${folder} ]; do sleep 1; done & echo $! >${folder}/daemon; echo started`);
     assert.deepEqual(await waitForEnd('a'), { kind: 'exited', exitCode: 0, output: ['started'] });

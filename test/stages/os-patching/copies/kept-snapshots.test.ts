@@ -203,20 +203,18 @@ for (const ending of ['repair', 'acceptance'])
     assert.doesNotMatch(await site.print('status'), stays);
   });
 
-test('the backup before an update stays for its days although a later night has made another', async () => {
+test('the backup before an update stays although later nights without a change have made others', async () => {
   const site = await PoolSite.create({ 110: buildThinGuest('web') }, 'snapshot: false, backup: usb, update: update-app', {}, setting);
   const { world } = site.program;
   const listBackupDays = (): readonly number[] =>
     world.backups.all.filter(({ owner }) => owner === 'proxroll').map(({ atMs }) => new Date(atMs).getUTCDate());
   await site.nights.passNights();
   Object.assign(world.guest(110).inside ?? {}, { updateCommand: { unchanged: true } });
-  site.nights.skipNight();
-  await site.nights.passNights();
-  assert.deepEqual(listBackupDays(), [2, 4]);
-  assert.match(await site.print('changes'), /for taking its last update back \(kept until 2026-03-05 03:00 UTC\)/);
-  site.nights.skipNight();
-  await site.nights.passNights();
-  assert.deepEqual(listBackupDays(), [6]);
+  await site.nights.passNights(7);
+  assert.deepEqual(listBackupDays(), [2, 9]);
+  assert.match(await site.print('changes'), /for taking its last update back/);
+  await site.nights.passNights(7);
+  assert.deepEqual(listBackupDays(), [2, 16]);
 });
 
 test('on ZFS, an update keeps its snapshot beside the one from before an open doubt', async () => {
