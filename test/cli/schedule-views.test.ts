@@ -220,7 +220,7 @@ test('the web UI shows and approves the plan of a schedule, which a run of anoth
     assert.match(toText(page), /1 node.* of schedule nodes .*Approve for Tue 05:00/);
     assert.doesNotMatch(page, /wiki/);
     const plan = /name="plan" value="(\w+)"/.exec(page)?.[1] ?? '';
-    assert.match(await press({ wish: 'approve', plan, schedule: 'nodes' }), /the timer will run it at 2026-03-03 05:00/);
+    assert.match(await press({ wish: 'approve', plan, schedule: 'nodes' }), /approved for the scheduled run at 2026-03-03 05:00/);
     assert.match(toText(await open('/plan?schedule=nodes')), /Approved by anna@pam for Tue 05:00/);
     await press({ wish: 'withdraw', schedule: 'nodes' });
     assert.equal((await site.readSchedules())[1]?.approval, undefined);
@@ -363,7 +363,7 @@ test('the web UI shows the hold on a schedule, and no notice announces the skipp
   assert.match(await site.type('notify plan'), /Schedule nodes: no plan was sent, because its next run is on hold/);
   await withWebUi(site, async (open) => {
     const page = toText(await open('/'));
-    assert.match(page, /Schedule nodes is on hold until Tue 2026-03-10 00:00 \(stocktaking.*proxroll unhold nodes/);
+    assert.match(page, /Schedule nodes is on hold until Tue 2026-03-10 00:00 \(stocktaking.*Release the hold/);
     assert.match(page, /Next run: Tue 2026-03-03 05:00, [^.]*, skipped because of the hold/);
   });
 });
