@@ -123,14 +123,20 @@ test('only the places where stored data comes in call src/upgrade/', () => {
   ]);
 });
 
+/** "An older release" alone usually means one of Proxmox VE or Debian, so only unmistakable phrases count. */
+const releasePatterns = [
+  /(?<![\d.])0\.[1-9]\d?\.0(?!\.?\d)/,
+  /\b(early|earlier|older|previous) (proxroll (release|version)|(release|version)s? of proxroll)/i,
+  /\b(early|earlier) releases\b(?! of)|\breleases up to\b/i,
+];
+
 test('no source file outside src/upgrade/ names a release', () => {
   const naming = sources
     .filter(({ path }) => path.startsWith('src/') && !path.startsWith('src/upgrade/'))
-    .filter(({ path }) => /(?<![\d.])0\.[1-9]\d?\.0(?!\.?\d)/.test(readFileSync(join(root, path), 'utf8')));
-  assert.deepEqual(
-    naming.map(({ path }) => path),
-    [],
-  );
+    .map(({ path }) => path)
+    .concat(['postinst', 'prerm', 'postrm'].map((script) => `debian/proxroll.${script}`))
+    .filter((path) => releasePatterns.some((pattern) => pattern.test(readFileSync(join(root, path), 'utf8'))));
+  assert.deepEqual(naming, []);
 });
 
 const engineAndStages = sources.filter(({ path }) => /^src\/(engine|stages)\//.test(path));

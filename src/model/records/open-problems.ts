@@ -41,7 +41,7 @@ export interface MachineProblem {
   readonly facts?: ProblemFacts;
 }
 
-export interface ProblemFacts extends Partial<TurnBrief>, Pick<UnfinishedWork, 'repeatsOldDamage'> {
+export interface ProblemFacts extends Partial<TurnBrief> {
   readonly code?: string;
   /** True if it is the problem of a hook. */
   readonly isHook?: true;
@@ -130,7 +130,7 @@ export function listOpenProblems(records: readonly MachineRecord[]): readonly Ma
     .sort((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind) || a.sinceMs - b.sinceMs);
 }
 
-type AnyFault = Fault & Partial<UnverifiedTurn> & Pick<UnfinishedWork, 'repeatsOldDamage' | 'obstacle'>;
+type AnyFault = Fault & Partial<UnverifiedTurn> & Pick<UnfinishedWork, 'obstacle'>;
 
 function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault[] {
   const { unfinished = [], worsening, repositoryFault, outage, ignoredShutdown, copies = [], isGone, guest, unfinishedRollback } = record;
@@ -242,7 +242,6 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
       code: fault.code,
       isHook: record.isHook,
       isObstacleGone: fault.obstacle?.isGone,
-      repeatsOldDamage: fault.repeatsOldDamage,
       state: findState(record, fault),
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
       isSaved: (saved !== undefined && (saved.backup?.leftOut.length ?? 0) === 0) || undefined,
@@ -286,7 +285,7 @@ function isRepetition(problem: MachineProblem, first: MachineProblem): boolean {
 
 /** A failure that recurs has the same first cause. It is news only if a rollback or a further failure has followed. */
 function isRecurrence({ facts: failure = {} }: MachineProblem, { facts: damage = {} }: MachineProblem): boolean {
-  if (failure.headline === undefined || damage.headline === undefined) return failure.repeatsOldDamage === true;
+  if (failure.headline === undefined || damage.headline === undefined) return false;
   const hasSameCause = failure.headline === damage.headline && failure.evidence === damage.evidence;
   const hasOwnRollback = failure.rollback !== undefined && failure.rollback.toMs !== damage.rollback?.toMs;
   return hasSameCause && !hasOwnRollback && (failure.setback === undefined || failure.setback === damage.setback);

@@ -100,8 +100,6 @@ export const unfinishedWorkSchema = turnFaultSchema.extend({
   isRefreshFailure: z.literal(true).optional(),
   /** True if that refresh has failed at the machine's broken repositories. */
   isRepositoryFault: z.literal(true).optional(),
-  /** True if it repeats a damage that has no `brief` to compare it with. The reader of old records sets it. */
-  repeatsOldDamage: z.literal(true).optional(),
   /** What the package manager reported then. */
   refreshError: z.string().optional(),
   /** The checks for which the timer has skipped a node, and what they last found. Each refresh repeats them. */
