@@ -146,5 +146,8 @@ for (const [check, subject, expected] of [
   test(`the finding ${check} of ${subject} is ${expected ? 'left' : 'not left'} to a run that reserves pve2 and the silent pve3`, () => {
     const nodes = [node('pve1'), node('pve2'), node('pve3', { host: { answered: false, code: 'unreachable', why: 'no route' } })];
     const finding = { check, subject, severity: 'blocker', headline: '', evidence: '', advice: '' } as const;
-    assert.equal(isFindingReserved(finding, [reserve(), reserve({ nodes: ['pve2', 'pve3'] })], clusterState({ nodes, guests: knownValue([web, db, mail]) })), expected);
+    assert.equal(
+      isFindingReserved(finding, [reserve(), reserve({ nodes: ['pve2', 'pve3'] })], clusterState({ nodes, guests: [web, db, mail] })),
+      expected,
+    );
   });
