@@ -440,7 +440,8 @@
 #   (whole number, 1 to 1440)
 #  upgrade: 120
 
-#   Time after which the `update` command of a guest or machine is stopped and counts as failed, in minutes.
+#   Time for which an application's updater or an `update` command may be idle before it is stopped. One that
+#   keeps working gets twelve times that, in minutes.
 #   (whole number, 1 to 1440)
 #  update: 20
 
