@@ -19,7 +19,7 @@ interface FoundSetup {
   readonly ownLines: readonly number[];
   readonly record: {
     readonly answers: {
-      guests?: 'yes' | 'no' | undefined;
+      guests?: 'yes' | 'only-tell' | 'no' | undefined;
       nodes?: boolean | undefined;
       applications?: boolean | undefined;
       messages?: string | undefined;

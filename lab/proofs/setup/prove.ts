@@ -1,7 +1,7 @@
 /**
  * The `setup` proof installs the package on a single server, answers `proxroll setup` in a terminal, and lets the next night pass.
  *
- * It does so once for each answer about the nodes, with a purge after each. Both times begin on a Saturday, because the timer's packaged
+ * It does so once for each answer about the nodes, with a purge after each, and the second time it then reverses every answer. Both times begin on a Saturday, because the timer's packaged
  * time is on Sunday. The clock is moved to each start that systemd announces, and the proof never touches a unit.
  */
 import { appendFile, cp, readFile } from 'node:fs/promises';
@@ -37,11 +37,13 @@ interface Site {
   readonly addGuest: (vmid: number, spec: Omit<GuestSpec, 'on'>) => Promise<void>;
   /** Returns the version of `libfix` on each machine, such as `pve1 0, wiki 1`. */
   readonly readFixes: () => Promise<string>;
+  readonly typeInGuest: (vmid: number, script: string) => Promise<string>;
   readonly expect: (requirement: string, text: string, pattern: RegExp) => void;
 }
 
 const [firstSunday, secondSunday] = [7, 14];
 const configFile = '/etc/proxroll/config.yaml';
+const scriptMark = '/root/script-has-run';
 const installFix = 'apt-get -q update && apt-get -qy install libfix';
 const showSettings = `find /etc/proxroll /etc/systemd/system -printf '%p %s %T@\\n' | sort | cksum
 systemctl show proxroll.timer -p ActiveState -p UnitFileState -p TimersCalendar`;
@@ -78,6 +80,7 @@ export async function proveSetup(labRun: LabRun, { deb, suite }: LabRequest): Pr
         ', ',
       );
     },
+    typeInGuest: (vmid, script) => cluster.ssh.run(systems.get(vmid)?.address ?? '', script),
     expect: (requirement, text, pattern) => void verdicts.push(createVerdict(requirement, findMissingText(text, pattern))),
   };
   await publishFix(site, 0);
@@ -133,13 +136,13 @@ async function verifyRepeat(site: Site): Promise<void> {
   await appendFile(toPath(site, configFile), '# Ask Sam before changing the times.\n');
   await node.waitUntilIdle();
   const before = await readConfig();
-  const idle = await typeInTerminal(cluster, 'proxroll setup');
-  expect('a repeat asks and writes nothing', `${idle.questions.length} ${idle.exitCode} ${(await readConfig()) === before}`, /^0 0 true$/);
+  const idle = await typeInTerminal(cluster, 'proxroll setup', Array(4).fill(enter));
+  expect('a repeat with the defaults writes nothing', `${idle.questions.length} ${idle.exitCode} ${(await readConfig()) === before}`, /^4 0 true$/);
   // A new container would need no line, because the first setup has enrolled all future ones.
   await site.addGuest(120, { name: 'notes', config: { agent: '1' } });
-  const { questions, exitCode, screen } = await typeInTerminal(cluster, 'proxroll setup', [enter]);
-  expect('a repeat offers only the new guest', `${questions.length} ${exitCode} ${screen}`, /^1 0 .*are new: notes\.\n/s);
-  expect("a repeat keeps the settings and the owner's comment", `${(await readConfig()).startsWith(before)}`, /^true$/);
+  const { questions, exitCode, screen } = await typeInTerminal(cluster, 'proxroll setup', Array(5).fill(enter));
+  expect('a repeat offers only the new guest', `${questions.length} ${exitCode} ${screen}`, /^5 0 .*are new: notes\.\n/s);
+  expect("a repeat keeps the owner's comment", await readConfig(), /^# Ask Sam before changing the times\.$/m);
 }
 
 async function verifyScheduledNodes(site: Site): Promise<void> {
@@ -158,7 +161,65 @@ async function verifyScheduledNodes(site: Site): Promise<void> {
   expect('schedule: the run has finished', await node.type('proxroll status --json | jq -r .phase'), /^finished $/);
   expect('schedule: no unit has failed', await node.type('systemctl --failed --no-legend'), /^$/);
   printSection('mail', (await node.takeMail()).match(/^Subject:.*(\n .*)*/gm)?.join('\n') ?? '');
+  await verifyInterruptions(site);
+  await verifyReversals(site);
   await verifyPurge(site, 'schedule');
+}
+
+/** The kills come at rising delays after setup has stored its record, which is the last thing before it replaces the file. */
+async function verifyInterruptions({ node, expect }: Site): Promise<void> {
+  await node.waitUntilIdle();
+  const full = await node.type(`cp -a /etc/proxroll /root/etc && mount -t tmpfs -o size=16k full /etc/proxroll && cp -a /root/etc/. /etc/proxroll
+    cat /dev/zero >/etc/proxroll/filler 2>/dev/null; proxroll setup --guests no --nodes manual 2>&1 | tail -n 4
+    cmp /root/etc/config.yaml ${configFile} && echo same; ls /etc/proxroll; systemctl is-active proxroll.timer; umount /etc/proxroll`);
+  expect('a full disk leaves the old file, and the timer on', full, /is full .* same config\.yaml filler active $/);
+  const killed = await node.type(`proxroll setup --applications yes >/dev/null; cp ${configFile} /root/yes
+    proxroll setup --applications no >/dev/null; cp ${configFile} /root/no
+    for delay in 0 0.002 0.005 0.02; do
+      touch /root/mark; proxroll setup --applications yes >/dev/null & pid=$!
+      while kill -0 $pid && [ ! /var/lib/proxroll/setup.json -nt /root/mark ]; do :; done; sleep $delay; kill -9 $pid; wait $pid 2>/dev/null
+      if cmp -s /root/yes ${configFile}; then echo new; elif cmp -s /root/no ${configFile}; then echo old; else echo torn; fi
+      proxroll setup --applications no >/dev/null; cmp -s /root/no ${configFile} && echo reversed
+    done 2>/dev/null`);
+  printSection('the file after each kill', killed);
+  expect('a kill leaves the old file or the new one, and setup still owns its lines', killed, /^((old|new) reversed ){4}$/);
+}
+
+/** Each step changes answers in the terminal, publishes a fix and lets a night pass. */
+async function verifyReversals(site: Site): Promise<void> {
+  const { cluster, node, expect } = site;
+  const [yes, no] = [`y${enter}`, `n${enter}`];
+  const ntfy = createSimNtfy();
+  const topic = `http://${switchAddress}:${await serveOnSwitch(ntfy.answer)}/changed`;
+  let night = 0;
+  const answerAndWait = async (answers: readonly string[], day = secondSunday + night + 1): Promise<string> => {
+    night += 1;
+    await node.waitUntilIdle();
+    const { exitCode, questions } = await typeInTerminal(cluster, 'proxroll setup', answers);
+    await node.passTime(`${getDateInNextYear(1, day - 1)} 18:00`, (await node.type('systemctl is-active proxroll.timer; true')) === 'active ');
+    await publishFix(site, 3 + night);
+    await site.typeInGuest(110, `rm -f ${scriptMark}; cat >/usr/bin/update <<'END'\n# https://example.invalid/community-scripts/ct/wiki.sh\ntouch ${scriptMark}; echo '\u2714 Updated'\nEND`);
+    await passNight(site, day);
+    const script = await site.typeInGuest(110, `test -e ${scriptMark} && echo ran || echo idle`);
+    return `${exitCode} ${questions.length === answers.length} ${await site.readFixes()} ${script.trim()}`;
+  };
+  expect('applications, yes: the night runs the script', await answerAndWait([enter, enter, yes, no, `${topic}${enter}`]), /^0 true pve1 3, wiki 4, notes 4 ran$/);
+  expect('messages, ntfy: the test message arrives', ntfy.kept.map(({ title }) => title).join('\n'), /test/i);
+  await node.takeMail();
+  const received = ntfy.kept.length;
+  // An application that cannot name its version is tried weekly, so only a night after a week proves the "no".
+  expect(
+    'applications and nodes, no: a night a week later patches only the packages of the guests',
+    await answerAndWait([enter, no, no, no, enter], secondSunday + 14),
+    /^0 true pve1 3, wiki 5, notes 5 idle$/,
+  );
+  expect('messages, root again: mail arrives, and ntfy gets nothing', `${ntfy.kept.length - received} ${await node.takeMail()}`, /^0 .*^To: root$/ms);
+  expect('guests, only tell me: the night patches nothing', await answerAndWait([no, enter, enter, enter], secondSunday + 15), /^0 true pve1 3, wiki 5, notes 5 idle$/);
+  await node.type('systemctl start proxroll-updates.service');
+  expect('guests, only tell me: the daily check lists their fix', await node.type('proxroll updates --csv'), /wiki,guest,110,pve1,[^,]*,[1-9]\d*,.*libfix/);
+  expect('guests, no: the night patches nothing', await answerAndWait([enter, no, enter, enter], secondSunday + 16), /^0 true pve1 3, wiki 5, notes 5 idle$/);
+  expect('guests, no: the timer is off', await node.type('systemctl is-active proxroll.timer; true'), /^inactive $/);
+  expect('guests, yes again: the night patches them', await answerAndWait([yes, enter, enter, enter], secondSunday + 17), /^0 true pve1 3, wiki 8, notes 8 idle$/);
 }
 
 async function installOnSaturday({ cluster, node, expect }: Site, sunday: number): Promise<void> {

@@ -17,6 +17,7 @@ import {
   answerApplications,
   answerMessages,
   answerNodes,
+  answerOnlyTell,
   declineGuests,
   listNodeSchedules,
   offerNewGuests,
@@ -62,7 +63,8 @@ export async function askQuestions(session: CliSession, actions: SetupActions, f
   const before = readPresentAnswers(first);
   const repeatsQuestions = session.environment.interactive && Object.keys(flags).length === 0;
   const interview: Interview = { session, actions, flags, before, repeatsQuestions, written: await session.config() };
-  const { draft: withGuests, answer: guests } = await askAboutGuests(interview, first);
+  const { draft: enrolled, answer: guests } = await askAboutGuests(interview, first);
+  const withGuests = answerOnlyTell(enrolled, guests === 'only-tell', flags.guests !== undefined || before.guests !== 'only-tell');
   const nodes = await askAboutNodes(interview, withGuests);
   const applications = await askAboutApplications(interview, withGuests, guests);
   const target = await askAboutMessages(interview, withGuests);
@@ -116,22 +118,24 @@ async function askAboutGuests(
     survey.profiles.flatMap(({ guest }) =>
       isSelected(guest, survey.site.config) || findMachineConfigByVmid(survey.site.config, guest.vmid) ? guest : [],
     );
-  const explain = async (guests: readonly GuestFacts[], heading: string, { survey }: Draft): Promise<void> => {
+  const explain = async (guests: readonly GuestFacts[], heading: string, explained: Draft): Promise<void> => {
+    const { survey } = answerOnlyTell(explained, false, false);
     const waysBack = await interview.actions.predictWaysBack(guests, survey.site.cluster, survey.site.config);
     printExplanation(session, explainGuests(heading, waysBack, survey.site.config));
   };
   let answer = flags.guests ?? before.guests ?? (isDecided ? 'yes' : undefined);
-  const isRepeat = answer === 'yes' && flags.guests === undefined;
+  const isRepeat = answer !== undefined && answer !== 'no' && flags.guests === undefined;
   if (answer === undefined || (repeatsQuestions && !isDecided)) {
     await explain(select(isRepeat ? draft : accepted), 'These guests can be patched', isRepeat ? draft : accepted);
     const when = draft.ownersConfig.windows.length > 0 ? ' in your maintenance windows' : ' every night';
-    answer = (await askYesOrNo(session, `Patch the guests${hasNights ? when : ''}?`, answer !== 'no')) ? 'yes' : 'no';
+    if (await askYesOrNo(session, `Patch the guests${hasNights ? when : ''}?`, (answer ?? 'yes') === 'yes')) answer = 'yes';
+    else answer = (await askYesOrNo(session, 'Check them every day, and only tell you about their updates?', answer !== 'no')) ? 'only-tell' : 'no';
   } else if (flags.guests === 'yes') await explain(select(accepted), 'These guests can be patched', accepted);
   if (answer === 'no') return { draft: flags.guests === undefined && before.guests === 'no' ? draft : withdrawGuests(draft), answer };
   if (!isRepeat || offer.added.length === 0) return { draft: isRepeat && isDecided ? draft : accepted, answer };
   if (!repeatsQuestions) return { draft, answer };
   await explain(offer.added, 'These guests are new', accepted);
-  return { draft: (await askYesOrNo(session, 'Patch them too?', true)) ? accepted : declineGuests(draft, offer), answer };
+  return { draft: (await askYesOrNo(session, answer === 'yes' ? 'Patch them too?' : 'Check them too?', true)) ? accepted : declineGuests(draft, offer), answer };
 }
 
 /** Returns `undefined` if the owner's own schedule decides. */
@@ -163,6 +167,7 @@ async function askAboutApplications(
 ): Promise<boolean | undefined> {
   const { session, flags, before, repeatsQuestions } = interview;
   if (flags.applications === 'no') return false;
+  if (guests === 'only-tell' && flags.applications === undefined) return before.applications;
   // A later yes to the guests must ask again, because it may be about other guests.
   if (guests === 'no' && flags.applications === undefined) return undefined;
   if (listSelectingKeys(survey.site.config).length === 0) return undefined;

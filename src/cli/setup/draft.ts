@@ -17,7 +17,7 @@ import { suggestSchedules } from '../config-suggest/schedule-lines.ts';
 import type { SiteSurvey } from '../config-suggest/site-survey.ts';
 import { offerGuests, suggestKeptSnapshots, suggestPolicy, suggestRestarts, type GuestOffer } from '../config-suggest/suggest-config.ts';
 import { formatSection } from '../config-suggest/yaml-text.ts';
-import { spreadGuestSetting } from './guest-setting.ts';
+import { spreadGuestSetting, type AnswerSetting } from './guest-setting.ts';
 import { rewriteText, type OwnedLines } from './owned-lines.ts';
 import type { SetupAnswers } from './setup-actions.ts';
 
@@ -104,17 +104,28 @@ export function withdrawGuests(draft: Draft): Draft {
     entry.value === 'never'
       ? listSelectingKeys(ownersConfig).length > 0
       : listNamedGuests(entry, survey).some((guest) => isSelected(guest, ownersConfig));
-  const kept = draft.entries.filter((entry) => (entry.topic === 'guests' ? protects(entry) : entry.section.join('.') !== 'guests.patch'));
+  const kept = draft.entries.filter((entry) => (entry.topic === 'guests' ? protects(entry) : !['applications', 'only-tell'].includes(entry.topic)));
   return withEntries({ ...draft, offered: [] }, kept);
 }
 
 /** @param isNew - Without it, no further entry of the owner's gets the setting, because they may have removed it from their line. */
-export function answerApplications(draft: Draft, isWanted: boolean, isNew: boolean): Draft {
-  const without = withEntries(draft, omitTopics(draft, 'applications'));
+function replaceGuestSetting(draft: Draft, answer: AnswerSetting, isWanted: boolean, isNew: boolean): Draft {
+  const without = withEntries(draft, omitTopics(draft, answer.topic));
   if (!isWanted) return without;
   const mayExtend = (key: string): boolean => isNew || draft.entries.some((entry) => entry.key === key);
-  const added = spreadGuestSetting(without.survey, { setting: 'applications', value: 'update', topic: 'applications' }, mayExtend);
-  return withEntries(without, [...without.entries, ...added]);
+  return withEntries(without, [...without.entries, ...spreadGuestSetting(without.survey, answer, mayExtend)]);
+}
+
+export function answerApplications(draft: Draft, isWanted: boolean, isNew: boolean): Draft {
+  return replaceGuestSetting(draft, { setting: 'applications', value: 'update', topic: 'applications' }, isWanted, isNew);
+}
+
+export function answerOnlyTell(draft: Draft, isWanted: boolean, isNew: boolean): Draft {
+  const guests = replaceGuestSetting(draft, { setting: 'upgrade', value: 'none', topic: 'only-tell' }, isWanted, isNew);
+  const servers = guests.entries
+    .filter(({ section }) => isWanted && section[0] === 'machines')
+    .map(({ section, key }): SetupEntry => ({ topic: 'only-tell', section, key, value: ['upgrade: none'], comments: [] }));
+  return withEntries(guests, [...guests.entries, ...servers]);
 }
 
 /** Shutdowns of guests and reboots for fixes come only with a "yes". Otherwise, `proxroll run` asks about them itself. */

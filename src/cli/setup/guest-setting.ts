@@ -7,7 +7,7 @@ import { matchGuestSelector, parseGuestSelector } from '../../model/guest-select
 import type { SiteSurvey } from '../config-suggest/site-survey.ts';
 import { quoteName } from '../config-suggest/yaml-text.ts';
 
-interface AnswerSetting {
+export interface AnswerSetting {
   readonly setting: keyof Extract<GuestPatchEntry, object>;
   readonly value: string;
   readonly topic: SetupTopic;

@@ -46,6 +46,9 @@ export function describeManualWork({ draft, answers }: SetupOutcome): readonly R
           'Not patching',
           leftOut.map((profile) => [explain(profile), profile.guest]),
         )),
+    ...(answers.guests === 'only-tell'
+      ? [rich`Guests are checked every day, and patched only when you name one: ${cmd`proxroll run NAME`}`]
+      : []),
     ...(answers.guests === 'yes' && selectsGuests(config) && !draft.entries.some(({ topic }) => topic === 'applications')
       ? [rich`To update the applications too, run: ${cmd`proxroll setup --applications yes`}`]
       : []),
@@ -64,12 +67,17 @@ export function listOverruledAnswers(
     const entry = config.guests.patch[key];
     return typeof entry === 'object' && (entry.applications === 'update' || applicationRecipePattern.test(String(entry.update)));
   });
+  const upgradingKeys = keys.filter((key) => {
+    const entry = config.guests.patch[key];
+    return typeof entry === 'object' && (entry.upgrade ?? 'none') !== 'none';
+  });
   const describe = (option: keyof SetupFlags, effect: string, some: readonly string[]) => {
     const lines = formatList(some.map((key) => formatConfigKeyWithLocation(config, ['guests', 'patch', key])));
     return some.length === 0 ? [] : [{ option, text: `Your own lines rank higher, and still ${effect}. To stop that, edit ${lines}.` }];
   };
   return [
     ...describe('guests', 'patch guests', answers.guests === 'no' && hasSchedule(config) ? keys : []),
+    ...describe('guests', 'patch guests', answers.guests === 'only-tell' && hasSchedule(config) ? upgradingKeys : []),
     ...describe('applications', 'update applications', answers.applications === false ? updatingKeys : []),
   ];
 }

@@ -21,7 +21,7 @@ import { CommandRefusedError } from '../errors/errors.ts';
 
 const recordPath = 'setup.json';
 
-export const guestAnswers = ['yes', 'no'] as const;
+export const guestAnswers = ['yes', 'only-tell', 'no'] as const;
 
 const recordSchema = z.object({
   /** An answer is missing until its question has been asked. */

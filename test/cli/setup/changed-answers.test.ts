@@ -32,7 +32,7 @@ test("a no to everything leaves the owner's file, and a yes brings the same line
   const site = await createSite('# mine\nkeep_runs: 50\n');
   const settings = [...site.listSettings()].sort();
   assert.doesNotMatch(site.program.config, /Not suggested again/);
-  const { exit } = await site.setUp(['n', 'n', 'n', '']);
+  const { exit } = await site.setUp(['n', 'n', 'n', 'n', '']);
   assert.deepEqual([exit, site.program.config, site.timer.isOn], [0, '# mine\nkeep_runs: 50\n', false]);
   await site.setUp(undefined, ...allYes);
   assert.deepEqual([[...site.listSettings()].sort(), site.timer.isOn], [settings, true]);
@@ -90,7 +90,7 @@ test('still owns its lines if it was killed right after it replaced the file', a
   };
   await site.setUp(undefined, '--applications', 'no');
   site.environment = {};
-  assert.equal((await site.setUp(['n', 'n', 'n', ''])).exit, 0);
+  assert.equal((await site.setUp(['n', 'n', 'n', 'n', ''])).exit, 0);
   assert.equal(program.config, '');
 });
 
@@ -133,7 +133,7 @@ test('refuses to take the nodes off a schedule that the owner has edited', async
 test("keeps the owner's line that continues one of its sections", async () => {
   const site = await createSite();
   edit(site, /^schedules:\n/m, '$&  # Mine.\n  noon: { schedule: [daily 12:00], targets: [web] }\n');
-  await site.setUp(['n', 'n', 'n', '']);
+  await site.setUp(['n', 'n', 'n', 'n', '']);
   assert.equal(site.program.config, 'schedules:\n  # Mine.\n  noon: { schedule: [daily 12:00], targets: [web] }\n');
 });
 
@@ -182,4 +182,19 @@ test("enrols the guests at once beside an owner's schedule named weekly", async 
   const site = await SetupSite.create([container('web')], 'schedules.weekly: { schedule: sat 02:00 }\n');
   await site.setUp(undefined, '--guests', 'yes');
   assert.deepEqual(Object.keys(readConfig(site).guests.patch), ['type:ct']);
+});
+
+test('"only tell me" keeps the guests enrolled without a night, and a yes brings the night back', async () => {
+  const site = await createSite();
+  const settings = [...site.listSettings()].sort();
+  const { text } = await site.setUp(['n', '', '', '']);
+  assert.match(text, /Guests are checked every day, and patched only when you name one/);
+  assert.deepEqual(
+    site.listSettings().filter((line) => /upgrade: none|nightly/.test(line)).map((line) => line.split(' ')[0]),
+    ['type:ct:', 'crm:'],
+  );
+  const { questions } = await site.setUp(['', '', '', '']);
+  assert.deepEqual(questions.slice(0, 2), ['Patch the guests every night? [y/N]', 'Check them every day, and only tell you about their updates? [Y/n]']);
+  assert.match((await site.setUp(undefined, '--guests', 'yes')).text, /can be patched: web, docker and crm/);
+  assert.deepEqual([...site.listSettings()].sort(), settings);
 });

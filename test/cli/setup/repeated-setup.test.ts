@@ -56,7 +56,7 @@ test('--guests yes reverses a no, but brings back no line that the owner has del
 
 test("--guests yes reverses a no to the nights of the owner's own guests", async () => {
   const site = await SetupSite.create([web], 'guests.patch.type:ct: { snapshot: true }\n');
-  await site.setUp(['n', 'y', '']);
+  await site.setUp(['n', 'n', 'y', '']);
   await site.setUp(undefined, '--guests', 'yes');
   assert.ok(site.listSettings().includes('nightly: { schedule: [daily 03:00], stages: [guests] }'));
 });

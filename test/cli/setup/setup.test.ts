@@ -64,8 +64,8 @@ test('leaves the server to its owner, and schedules it later with the command th
 test('turns the timer off if nothing is to be patched, and adds the guests later', async () => {
   const site = await SetupSite.create([web]);
   site.timer.isOn = true;
-  assert.match((await site.setUp(['n', 'n', ''])).text, /Nothing is scheduled, and the timer is off.* proxroll setup --guests yes/);
-  assert.deepEqual([(await site.setUp(['', '', ''])).questions[0], site.timer.isOn], ['Patch the guests every night? [y/N]', false]);
+  assert.match((await site.setUp(['n', 'n', 'n', ''])).text, /Nothing is scheduled, and the timer is off.* proxroll setup --guests yes/);
+  assert.deepEqual([(await site.setUp(['', '', '', ''])).questions[0], site.timer.isOn], ['Patch the guests every night? [y/N]', false]);
   await site.setUp(undefined, '--guests', 'yes');
   assert.deepEqual(site.listSettings().slice(-6), [
     'keep_snapshot_days: 3',

@@ -22,9 +22,10 @@ function createSite(config: string): Promise<SetupSite> {
 
 test('offers the earlier answers as the defaults, and can withdraw every line', async () => {
   const site = await createSite(written);
-  const { exit, questions } = await site.setUp(['n', 'n', 'n', '']);
+  const { exit, questions } = await site.setUp(['n', 'n', 'n', 'n', '']);
   assert.deepEqual(questions, [
     'Patch the guests every night? [Y/n]',
+    'Check them every day, and only tell you about their updates? [Y/n]',
     'Patch and reboot the server on a schedule? [Y/n]',
     'Keep sending messages to the receiver mail? [Y/n]',
     'Where do messages go? [root]',
