@@ -1,4 +1,11 @@
 import { Option, type Command } from 'commander';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { wasRolledBack } from '../../engine/turns/machine-changes.ts';
+import { pluralize } from '../../model/text/format.ts';
+import { formatGuestDowntimes } from '../../report/run-report/guest-downtime.ts';
+import { buildMachineStatusRows } from '../../report/status/machine-rows.ts';
+import { computeRunProgress } from '../../report/status/progress.ts';
+import { capitalizeSentence, wrapText } from '../../report/terminal/text-layout.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import { withAlternateScreen, createRunView } from '../output/live-view.ts';
 import { createColourizer } from '../../report/terminal/terminal.ts';
@@ -47,16 +54,38 @@ export function addDemoCommand(program: Command, session: CliSession): void {
           view.end();
         });
         if (outcome === undefined) return;
-        if (!json) session.print('');
-        const exit = printRunOutcome(session, outcome, json === true);
-        // The broken update is part of the demo, so it does not fail the command.
-        session.exit = exit === Exit.incomplete ? Exit.ok : exit;
-        if (json) return;
+        // Anything but the planned rollback gets the usual result.
+        if (json || outcome.kind !== 'finished' || listRolledBack(outcome.state).length === 0) {
+          if (!json) session.print('');
+          const exit = printRunOutcome(session, outcome, json === true);
+          // The broken update is part of the demo, so it does not fail the command.
+          session.exit = exit === Exit.incomplete ? Exit.ok : exit;
+          return;
+        }
+        const { width } = session.textOptions();
+        session.print(['', ...summarizeDemo(outcome.state).flatMap((sentence) => wrapText(sentence, width))].join('\n'));
         const command = createColourizer(environment.err.colour)('bold', 'proxroll setup');
         session.printNotice('\nThat was a simulated cluster, with an update that was meant to break "shop".');
-        session.printNotice(`To set up a node of your own, run this there. It asks before it changes anything:\n  ${command}`);
+        session.printNotice(`To set up a node of your own, run this there. It asks before any change:\n  ${command}`);
       },
     );
+}
+
+function listRolledBack(state: RunState): readonly string[] {
+  return state.nodesDone.flatMap(({ machine }) => (wasRolledBack(machine, state) ? machine : []));
+}
+
+/** The usual result would advise commands for a cluster that is gone. */
+function summarizeDemo(state: RunState): readonly string[] {
+  const nodes = state.nodesDone.filter(({ stage }) => stage === undefined);
+  const { guestsMoved } = computeRunProgress(state, buildMachineStatusRows(state), state.lastAtMs, []);
+  const rebooted = nodes.filter((turn) => turn.rebooted);
+  return [
+    `${pluralize(nodes.length, 'node')} were patched, and ${rebooted.length} of them rebooted, one at a time.`,
+    `proxroll moved ${pluralize(guestsMoved, 'guest')} to other nodes for that.`,
+    ...formatGuestDowntimes(state).map((line) => `${capitalizeSentence(line)}.`),
+    ...listRolledBack(state).map((machine) => `An update broke ${machine}, so it was saved and rolled back. It works again.`),
+  ];
 }
 
 async function serveWebDemo(session: CliSession, options: DemoOptions): Promise<void> {

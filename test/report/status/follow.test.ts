@@ -105,7 +105,7 @@ test('the demo leaves its summary on the screen and removes the live view', { sk
     await screen.shows(/^That was a simulated cluster[^]*left with 0/m);
     assert.match(
       await screen.everything(),
-      /^shop was rolled back and works\.\n[^;]*were\s+set\s+aside[^;]*^4 nodes were patched\.\n[^;]*$/m,
+      /^4 nodes were patched, and \d of them rebooted.*\nproxroll moved \d+ guests .*\nDowntime: [^;]*^An update broke .*shop[^;]*$/m,
     );
     assert.doesNotMatch(await screen.everything(), /^(prod: (running|finished)|pve\d: waiting for|node +step)/m);
   } finally {
