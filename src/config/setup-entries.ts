@@ -5,7 +5,7 @@ import { setupEnding, setupHeading } from './suggested-lines.ts';
 
 export const setupEntrySchema = z.object({
   /** The answer that the entry belongs to. The schedules depend on two answers. */
-  topic: z.enum(['guests', 'only-tell', 'applications', 'nodes', 'schedules', 'messages']),
+  topic: z.enum(['guests', 'only-tell', 'applications', 'nodes', 'schedules', 'messages', 'problems-only']),
   /** The keys of the sections around it, such as `guests` and `patch`. */
   section: z.array(z.string()).readonly(),
   key: z.string(),

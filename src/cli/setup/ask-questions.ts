@@ -18,6 +18,7 @@ import {
   answerMessages,
   answerNodes,
   answerOnlyTell,
+  answerProblemsOnly,
   declineGuests,
   listNodeSchedules,
   offerNewGuests,
@@ -39,6 +40,7 @@ export interface SetupFlags {
   readonly nodes?: 'schedule' | 'manual';
   readonly applications?: 'yes' | 'no';
   readonly messages?: string;
+  readonly notify?: 'all' | 'problems';
 }
 
 export interface SetupOutcome {
@@ -73,6 +75,7 @@ export async function askQuestions(session: CliSession, actions: SetupActions, f
       ? withGuests
       : answerApplications(withGuests, applications, flags.applications === 'yes' || before.applications !== true);
   if (target !== undefined) draft = answerMessages(draft, target.lines);
+  draft = answerProblemsOnly(draft, wantsProblemsOnly(interview, first));
   const changesNodes = nodes !== undefined && nodes !== before.nodes;
   const wantsNights = guests === 'yes' && schedulesGuests(first, before);
   const hasNewServer = draft.entries.some((entry) => entry.section[0] === 'machines' && !first.entries.includes(entry));
@@ -129,13 +132,21 @@ async function askAboutGuests(
     await explain(select(isRepeat ? draft : accepted), 'These guests can be patched', isRepeat ? draft : accepted);
     const when = draft.ownersConfig.windows.length > 0 ? ' in your maintenance windows' : ' every night';
     if (await askYesOrNo(session, `Patch the guests${hasNights ? when : ''}?`, (answer ?? 'yes') === 'yes')) answer = 'yes';
-    else answer = (await askYesOrNo(session, 'Check them every day, and only tell you about their updates?', answer !== 'no')) ? 'only-tell' : 'no';
+    else
+      answer = (await askYesOrNo(session, 'Check them every day, and only tell you about their updates?', answer !== 'no'))
+        ? 'only-tell'
+        : 'no';
   } else if (flags.guests === 'yes') await explain(select(accepted), 'These guests can be patched', accepted);
   if (answer === 'no') return { draft: flags.guests === undefined && before.guests === 'no' ? draft : withdrawGuests(draft), answer };
   if (!isRepeat || offer.added.length === 0) return { draft: isRepeat && isDecided ? draft : accepted, answer };
   if (!repeatsQuestions) return { draft, answer };
   await explain(offer.added, 'These guests are new', accepted);
-  return { draft: (await askYesOrNo(session, answer === 'yes' ? 'Patch them too?' : 'Check them too?', true)) ? accepted : declineGuests(draft, offer), answer };
+  return {
+    draft: (await askYesOrNo(session, answer === 'yes' ? 'Patch them too?' : 'Check them too?', true))
+      ? accepted
+      : declineGuests(draft, offer),
+    answer,
+  };
 }
 
 /** Returns `undefined` if the owner's own schedule decides. */
@@ -210,6 +221,15 @@ async function askAboutMessages(interview: Interview, { survey, ownersConfig }: 
     if (target !== undefined) return target;
     printParagraphs(session, [`Please enter ${messageTargetForms}. Replace TOPIC with a name that nobody can guess.`]);
   }
+}
+
+function wantsProblemsOnly({ flags, written }: Interview, { entries, ownersConfig }: Draft): boolean {
+  if (flags.notify !== undefined && isSetInConfigFile(ownersConfig, ['receivers']))
+    throw createOverruledError(
+      `your own ${formatConfigKeyWithLocation(written, ['receivers'])} decide what is sent`,
+      'for problems only, add "severity: warning" to a receiver',
+    );
+  return flags.notify === undefined ? entries.some(({ topic }) => topic === 'problems-only') : flags.notify === 'problems';
 }
 
 /** Other users can read a command line, so a secret comes from a file. */

@@ -104,7 +104,9 @@ export function withdrawGuests(draft: Draft): Draft {
     entry.value === 'never'
       ? listSelectingKeys(ownersConfig).length > 0
       : listNamedGuests(entry, survey).some((guest) => isSelected(guest, ownersConfig));
-  const kept = draft.entries.filter((entry) => (entry.topic === 'guests' ? protects(entry) : !['applications', 'only-tell'].includes(entry.topic)));
+  const kept = draft.entries.filter((entry) =>
+    entry.topic === 'guests' ? protects(entry) : !['applications', 'only-tell'].includes(entry.topic),
+  );
   return withEntries({ ...draft, offered: [] }, kept);
 }
 
@@ -139,7 +141,16 @@ export function answerNodes(draft: Draft, isScheduled: boolean): Draft {
 }
 
 export function answerMessages(draft: Draft, lines: readonly string[]): Draft {
-  return withEntries(draft, [...omitTopics(draft, 'messages'), ...toEntries(lines, 'messages')]);
+  return withEntries(draft, [...omitTopics(draft, 'messages', 'problems-only'), ...toEntries(lines, 'messages')]);
+}
+
+/** The setting goes to setup's receiver. The mail to root has no entry otherwise. */
+export function answerProblemsOnly(draft: Draft, isWanted: boolean): Draft {
+  const entries = omitTopics(draft, 'problems-only');
+  const key = entries.find(({ topic }) => topic === 'messages')?.key;
+  const value = [...(key === undefined ? ['kind: mail', 'to: [root]'] : []), 'severity: warning'];
+  const entry: SetupEntry = { topic: 'problems-only', section: ['receivers'], key: key ?? 'root', value, comments: [] };
+  return withEntries(draft, isWanted ? [...entries, entry] : entries);
 }
 
 /** Lists the schedules that patch the nodes. The packaged time of the timer does not count, because nobody has chosen it. */

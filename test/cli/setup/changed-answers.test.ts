@@ -190,11 +190,27 @@ test('"only tell me" keeps the guests enrolled without a night, and a yes brings
   const { text } = await site.setUp(['n', '', '', '']);
   assert.match(text, /Guests are checked every day, and patched only when you name one/);
   assert.deepEqual(
-    site.listSettings().filter((line) => /upgrade: none|nightly/.test(line)).map((line) => line.split(' ')[0]),
+    site
+      .listSettings()
+      .filter((line) => /upgrade: none|nightly/.test(line))
+      .map((line) => line.split(' ')[0]),
     ['type:ct:', 'crm:'],
   );
   const { questions } = await site.setUp(['', '', '', '']);
-  assert.deepEqual(questions.slice(0, 2), ['Patch the guests every night? [y/N]', 'Check them every day, and only tell you about their updates? [Y/n]']);
+  assert.deepEqual(questions.slice(0, 2), [
+    'Patch the guests every night? [y/N]',
+    'Check them every day, and only tell you about their updates? [Y/n]',
+  ]);
   assert.match((await site.setUp(undefined, '--guests', 'yes')).text, /can be patched: web, docker and crm/);
   assert.deepEqual([...site.listSettings()].sort(), settings);
+});
+
+test('"problems only" follows the messages to another target, until it is reversed', async () => {
+  const site = await createSite();
+  await site.setUp(undefined, '--notify', 'problems');
+  assert.equal(site.listSettings().at(-1), 'mail: { kind: mail, to: ["me@example.org"], severity: warning }');
+  await site.setUp(undefined, '--messages', 'root');
+  assert.deepEqual(site.listSettings().slice(-2), ['receivers:', 'root: { kind: mail, to: [root], severity: warning }']);
+  await site.setUp(undefined, '--notify', 'all');
+  assert.doesNotMatch(site.program.config, /receivers/);
 });
