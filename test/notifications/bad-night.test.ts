@@ -162,7 +162,7 @@ test('a guest that works again wakes nobody, and its reminder gives the loss as 
   assert.deepEqual(listPriorities(reminder.message), [3, 5, true, undefined]);
 });
 
-test('a guest that is still down heads a later result with its way back, but does not ring again', async () => {
+test('a later result begins with its own news, and only names a guest that is still down', async () => {
   const site = await passNight(
     { 102: buildDoomedContainer('jellyfin'), 103: buildContainer('docker') },
     'guests.patch: { type:ct: { snapshot: keep } }',
@@ -171,7 +171,8 @@ test('a guest that is still down heads a later result with its way back, but doe
   await site.program.calls(['run', 'docker', '--yes']);
   await site.program.ends();
   const { message, mail } = readLastMessage(site);
-  assert.match(mail, /^Still open from before: jellyfin is down[^]*\n {4}proxroll rollback 102 [^]*docker was patched/);
+  assert.match(mail, /^docker was patched, but jellyfin still has a problem [^]*\n {4}proxroll status\n/);
+  assert.doesNotMatch(mail, /is down|proxroll rollback/);
   assert.notEqual(listPriorities(message)[0], 5);
 });
 
@@ -196,7 +197,7 @@ test('a later result is no all-clear, and says that it has not checked an earlie
   await site.program.ends();
   const { mail } = readLastMessage(site);
   assert.match(mail, /^docker was patched, but pihole still has a problem /);
-  assert.match(mail, /Still open from before: pihole was not patched\. The root file system is .* That is from an earlier check/);
+  assert.match(mail, /An earlier problem is still open on pihole/);
 });
 
 function readResult(state: Partial<RunState>, ...skips: readonly Pick<MachineProblem, 'machine' | 'summary' | 'steps' | 'facts'>[]) {

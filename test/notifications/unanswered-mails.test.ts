@@ -37,9 +37,10 @@ test('links the reminder of a paused run to its how-to', async () => {
   assert.match(readMail(owner, /still paused.*reminder after/), /#docs\/how-to\/run-has-paused$/m);
 });
 
-test('links a result that recalls a broken guest to its how-to', async () => {
+test('links the mail about a broken guest to its how-to, and does not repeat it in a later result', async () => {
   const owner = await Owner.install(buildServer({ postgres: { losesServices: ['postgresql@17-main.service'] } }), []);
   await setUp(owner);
   await owner.waitUntil(firstSunday);
-  assert.match(readMail(owner, /^Still open from before/), /#docs\/how-to\/guest-is-down$/m);
+  assert.match(readMail(owner, /^postgres is down/), /#docs\/how-to\/guest-is-down$/m);
+  assert.doesNotMatch(readMail(owner, /but postgres still has a problem/), /is down/);
 });

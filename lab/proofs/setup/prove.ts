@@ -137,7 +137,11 @@ async function verifyRepeat(site: Site): Promise<void> {
   await node.waitUntilIdle();
   const before = await readConfig();
   const idle = await typeInTerminal(cluster, 'proxroll setup', Array(4).fill(enter));
-  expect('a repeat with the defaults writes nothing', `${idle.questions.length} ${idle.exitCode} ${(await readConfig()) === before}`, /^4 0 true$/);
+  expect(
+    'a repeat with the defaults writes nothing',
+    `${idle.questions.length} ${idle.exitCode} ${(await readConfig()) === before}`,
+    /^4 0 true$/,
+  );
   // A new container would need no line, because the first setup has enrolled all future ones.
   await site.addGuest(120, { name: 'notes', config: { agent: '1' } });
   const { questions, exitCode, screen } = await typeInTerminal(cluster, 'proxroll setup', Array(5).fill(enter));
@@ -169,7 +173,8 @@ async function verifyScheduledNodes(site: Site): Promise<void> {
 /** The kills come at rising delays after setup has stored its record, which is the last thing before it replaces the file. */
 async function verifyInterruptions({ node, expect }: Site): Promise<void> {
   await node.waitUntilIdle();
-  const full = await node.type(`cp -a /etc/proxroll /root/etc && mount -t tmpfs -o size=16k full /etc/proxroll && cp -a /root/etc/. /etc/proxroll
+  const full =
+    await node.type(`cp -a /etc/proxroll /root/etc && mount -t tmpfs -o size=16k full /etc/proxroll && cp -a /root/etc/. /etc/proxroll
     cat /dev/zero >/etc/proxroll/filler 2>/dev/null; proxroll setup --guests no --nodes manual 2>&1 | tail -n 4
     cmp /root/etc/config.yaml ${configFile} && echo same; ls /etc/proxroll; systemctl is-active proxroll.timer; umount /etc/proxroll`);
   expect('a full disk leaves the old file, and the timer on', full, /is full .* same config\.yaml filler active $/);
@@ -196,14 +201,24 @@ async function verifyReversals(site: Site): Promise<void> {
     night += 1;
     await node.waitUntilIdle();
     const { exitCode, questions } = await typeInTerminal(cluster, 'proxroll setup', answers);
-    await node.passTime(`${getDateInNextYear(1, day - 1)} 18:00`, (await node.type('systemctl is-active proxroll.timer; true')) === 'active ');
+    await node.passTime(
+      `${getDateInNextYear(1, day - 1)} 18:00`,
+      (await node.type('systemctl is-active proxroll.timer; true')) === 'active ',
+    );
     await publishFix(site, 3 + night);
-    await site.typeInGuest(110, `rm -f ${scriptMark}; cat >/usr/bin/update <<'END'\n# https://example.invalid/community-scripts/ct/wiki.sh\ntouch ${scriptMark}; echo '\u2714 Updated'\nEND`);
+    await site.typeInGuest(
+      110,
+      `rm -f ${scriptMark}; cat >/usr/bin/update <<'END'\n# https://example.invalid/community-scripts/ct/wiki.sh\ntouch ${scriptMark}; echo '\u2714 Updated'\nEND`,
+    );
     await passNight(site, day);
     const script = await site.typeInGuest(110, `test -e ${scriptMark} && echo ran || echo idle`);
     return `${exitCode} ${questions.length === answers.length} ${await site.readFixes()} ${script.trim()}`;
   };
-  expect('applications, yes: the night runs the script', await answerAndWait([enter, enter, yes, no, `${topic}${enter}`]), /^0 true pve1 3, wiki 4, notes 4 ran$/);
+  expect(
+    'applications, yes: the night runs the script',
+    await answerAndWait([enter, enter, yes, no, `${topic}${enter}`]),
+    /^0 true pve1 3, wiki 4, notes 4 ran$/,
+  );
   expect('messages, ntfy: the test message arrives', ntfy.kept.map(({ title }) => title).join('\n'), /test/i);
   await node.takeMail();
   const received = ntfy.kept.length;
@@ -213,13 +228,33 @@ async function verifyReversals(site: Site): Promise<void> {
     await answerAndWait([enter, no, no, no, enter], secondSunday + 14),
     /^0 true pve1 3, wiki 5, notes 5 idle$/,
   );
-  expect('messages, root again: mail arrives, and ntfy gets nothing', `${ntfy.kept.length - received} ${await node.takeMail()}`, /^0 .*^To: root$/ms);
-  expect('guests, only tell me: the night patches nothing', await answerAndWait([no, enter, enter, enter], secondSunday + 15), /^0 true pve1 3, wiki 5, notes 5 idle$/);
+  expect(
+    'messages, root again: mail arrives, and ntfy gets nothing',
+    `${ntfy.kept.length - received} ${await node.takeMail()}`,
+    /^0 .*^To: root$/ms,
+  );
+  expect(
+    'guests, only tell me: the night patches nothing',
+    await answerAndWait([no, enter, enter, enter], secondSunday + 15),
+    /^0 true pve1 3, wiki 5, notes 5 idle$/,
+  );
   await node.type('systemctl start proxroll-updates.service');
-  expect('guests, only tell me: the daily check lists their fix', await node.type('proxroll updates --csv'), /wiki,guest,110,pve1,[^,]*,[1-9]\d*,.*libfix/);
-  expect('guests, no: the night patches nothing', await answerAndWait([enter, no, enter, enter], secondSunday + 16), /^0 true pve1 3, wiki 5, notes 5 idle$/);
+  expect(
+    'guests, only tell me: the daily check lists their fix',
+    await node.type('proxroll updates --csv'),
+    /wiki,guest,110,pve1,[^,]*,[1-9]\d*,.*libfix/,
+  );
+  expect(
+    'guests, no: the night patches nothing',
+    await answerAndWait([enter, no, enter, enter], secondSunday + 16),
+    /^0 true pve1 3, wiki 5, notes 5 idle$/,
+  );
   expect('guests, no: the timer is off', await node.type('systemctl is-active proxroll.timer; true'), /^inactive $/);
-  expect('guests, yes again: the night patches them', await answerAndWait([yes, enter, enter, enter], secondSunday + 17), /^0 true pve1 3, wiki 8, notes 8 idle$/);
+  expect(
+    'guests, yes again: the night patches them',
+    await answerAndWait([yes, enter, enter, enter], secondSunday + 17),
+    /^0 true pve1 3, wiki 8, notes 8 idle$/,
+  );
 }
 
 async function installOnSaturday({ cluster, node, expect }: Site, sunday: number): Promise<void> {

@@ -1,4 +1,5 @@
 /** Listeners turn the events of a run into notifications and metrics. They never make it fail, and delay it only where it asks to wait for them. */
+import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { resolveProxmoxWebUrl } from '../../model/network/address.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { getLocalShell } from '../../engine/schedules/timer-state.ts';
@@ -160,6 +161,7 @@ export function createNotificationListener(
       if (entry.event.type !== 'run.paused') {
         const message = buildJournalEventNotification(entry, state);
         const { trigger, plan } = state;
+        if (message?.kind === 'reboot' && isRebootExpected(state, runtime)) return notify({ ...message, isRoutine: true });
         return message?.kind === 'started' && trigger === 'timer' && plan !== undefined
           ? notifyNews(() => news.filterStart(message, plan))
           : notify(message);
@@ -265,6 +267,12 @@ export function createNotificationListener(
       return pending.then(() => notifier.close(isUrgent ? urgentFlushTimeoutMs : flushTimeoutMs));
     },
   };
+}
+
+/** The notice of a scheduled run has announced its reboots, so they are news only if somebody must unlock a machine afterwards. */
+function isRebootExpected(state: RunState, runtime: Runtime | undefined): boolean {
+  const isAnnounced = runtime !== undefined && findSchedule(runtime.config, getScheduleName(state))?.config.announce_runs === true;
+  return state.trigger === 'timer' && isAnnounced && !state.warnings.some(({ needsUnlock }) => needsUnlock === true);
 }
 
 function withOutcomes(message: NotificationMessage | undefined, state: RunState): NotificationMessage | undefined {

@@ -38,7 +38,7 @@ test('reports two requested rollbacks, and the lifting of their rejections', asy
   });
 
   await t.test('lists the guest once, without the advice about its lifted rejections', async () => {
-    const status = await type('status');
+    const status = (await owner.type('proxroll status', 6)).replaceAll(/\s+/g, ' ');
     assert.deepEqual(status.match(/media was [^(]*\(guest 102/g), ['media was not patched (guest 102']);
     assert.doesNotMatch(status, /reject --machine 102/);
   });
@@ -52,7 +52,8 @@ test('reports two requested rollbacks, and the lifting of their rejections', asy
     assert.match(await type('reject --lift --machine 101'), /The next run can install that\./);
     await owner.waitUntil(firstDay + 7);
     assert.deepEqual(listPending(owner), {});
-    assert.match(readMail(), /wiki no longer needs attention after its rollback/);
+    assert.match(readMail(), /^media is no longer being skipped/);
+    assert.doesNotMatch(readMail(), /wiki no longer needs attention/);
     assert.doesNotMatch(readMail(), /failed update/);
   });
 });

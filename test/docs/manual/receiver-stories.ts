@@ -26,8 +26,7 @@ const pushTitles = [
   '5 guests will be patched on Tue 03:00 (pve1, nightly)',
   'postgres is down after its update (pve1, nightly)',
   '1 node will be patched on Sun 04:00 (pve1, weekly)',
-  'pve1 is about to reboot (pve1, weekly)',
-  'Still open from before: postgres is down after its update (pve1, weekly)',
+  'pve1 was patched, but postgres still has a problem (pve1, weekly)',
   'postgres is down after its update (reminder after 7 days) (pve1, nightly)',
 ];
 
@@ -55,9 +54,9 @@ export const receiverStories: readonly Story[] = [
           kept.map(({ title }) => title),
           pushTitles,
         );
-      assert.deepEqual(listField(gotify, 'priority'), [2, 8, 2, 2, 2, 8]);
+      assert.deepEqual(listField(gotify, 'priority'), [2, 8, 2, 2, 8]);
       // This flag of Discord's suppresses the notification.
-      assert.deepEqual(listField(discord, 'flags'), [4096, undefined, 4096, 4096, 4096, undefined]);
+      assert.deepEqual(listField(discord, 'flags'), [4096, undefined, 4096, 4096, undefined]);
     },
   },
   {
@@ -90,17 +89,17 @@ export const receiverStories: readonly Story[] = [
       };
       assert.deepEqual(
         mails.map(({ to, transport }) => [to, transport]),
-        Array(6).fill([['admin@example.org'], smtp]),
+        Array(5).fill([['admin@example.org'], smtp]),
       );
       assert.deepEqual(
         mails.map(({ attached }) => attached !== undefined),
-        [false, true, false, false, true, false],
+        [false, true, false, true, false],
       );
       assert.deepEqual(
         telegram.kept.map(({ title }) => title),
         pushTitles,
       );
-      assert.deepEqual(listField(telegram, 'disable_notification'), [true, false, true, true, true, false]);
+      assert.deepEqual(listField(telegram, 'disable_notification'), [true, false, true, true, false]);
       assert.deepEqual([...new Set(posts.flatMap((post) => Object.keys(post)))], ['text']);
       assert.deepEqual(listKinds(owner, 'chat'), ['finished', 'planned', 'problems', 'reboot', 'started']);
       assert.match(posts.at(-2)?.['text'] ?? '', /^started: 1 guest \(pve1, nightly\)\n/);

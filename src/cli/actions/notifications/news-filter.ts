@@ -1,4 +1,6 @@
 /** Holds back the messages of scheduled work that would only repeat what the receivers know, and reports changes of open problems. */
+import { hasRunFailures } from '../../../engine/outcome/outcome.ts';
+import { wasRolledBack } from '../../../engine/turns/machine-changes.ts';
 import { hasTurnFailed } from '../../../engine/outcome/outcome.ts';
 import type { RunState, StepState } from '../../../engine/journal/run-state.ts';
 import { hasUpdateCommandChangedNothing } from '../../../engine/turns/remaining-work.ts';
@@ -84,7 +86,14 @@ export function createNewsFilter({
     const refused = changes.begun.filter(({ source }) => source === 'start').map(({ schedule }) => schedule);
     const due = changes.reminders.filter(({ source, schedule }) => source !== 'start' || !refused.includes(schedule));
     const reminders = omitSecondAccounts(await recheckReminders(due, observation.current, { recheck, isQuietenedByHold }));
-    return { ...changes, reminders, waitingMachines: reminders.length === 0 ? [] : await alarms.claimWaitingMachines(reminders, clock) };
+    // Somebody who has just taken an update back needs no mail when they let it in again.
+    const ended = changes.ended.filter(({ isTakenBack, sinceMs }) => isTakenBack !== true || clock.now() - sinceMs >= recentRunMs);
+    return {
+      ...changes,
+      ended,
+      reminders,
+      waitingMachines: reminders.length === 0 ? [] : await alarms.claimWaitingMachines(reminders, clock),
+    };
   };
   const describe = (origin: Pick<NotificationMessage, 'cluster' | 'host'>, { reminders, waitingMachines = [], ...changes }: Changes) => [
     ...buildAlertNotifications(origin, clock.now(), {
@@ -173,6 +182,16 @@ export function createNewsFilter({
         isResultReported = result.isRoutine !== true || changes.ended.length > 0;
         return [addEndedAlerts(result, changes.ended), ...describe(message, { ...others, ended: [] })];
       };
+      if (isRequestedRollbackDone(state)) {
+        // Its owner has asked for it and seen it end. It is news only if it has opened or ended a problem.
+        const begun = others.begun.filter(({ run }) => run !== state.run);
+        const result: NotificationMessage = {
+          ...message,
+          severity: 'info',
+          ...(changes.begun.some(({ run }) => run === state.run) ? {} : { isRoutine: true }),
+        };
+        return [addEndedAlerts(result, changes.ended), ...describe(message, { ...others, begun, ended: [] })];
+      }
       if (delivery === 'unfiltered') return send(message);
       const shown = changes.begun.filter((alert) => isShown(alert) && !followsKnownProblem(alert, state));
       const hasNewError = hasBrokenMachine(state) || shown.some((alert) => isOfMachine(alert) && alert.alarm.severity === 'error');
@@ -193,6 +212,11 @@ export function createNewsFilter({
       return send(result);
     },
   };
+}
+
+function isRequestedRollbackDone(state: RunState): boolean {
+  const { guestRollback, phase } = state;
+  return guestRollback !== undefined && phase === 'finished' && wasRolledBack(guestRollback.title, state) && !hasRunFailures(state);
 }
 
 /** The problems of machines and the `current` alerts have just been observed. A schedule or a paused run gets one line for all its alerts. */

@@ -1,4 +1,6 @@
 /** Gives the messages about a run's pause or end the paragraphs that need more than its journal. */
+import { formatShortList } from '../../../model/text/format.ts';
+import { cmd } from '../../../model/text/rich-text.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { listUnfinishedRuns } from '../../../engine/stored-runs/stored-runs.ts';
@@ -6,9 +8,8 @@ import type { Paragraph } from '../../../model/notifications/paragraph.ts';
 import type { NotificationMessage } from '../../../model/notifications/message.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { findHowTo } from '../../../model/records/how-to.ts';
-import type { MachineProblem } from '../../../model/records/open-problems.ts';
 import { describeEarlierPauses, describePausedRunWithFailures } from '../../output/pause-paragraphs.ts';
-import { describeResult, isReported } from '../../../notifications/plain/result.ts';
+import { describeResult } from '../../../notifications/plain/result.ts';
 import type { AlarmLog } from './alarm-log.ts';
 import { isWeeklyResult, readWeekSummary } from './week-summary.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
@@ -28,10 +29,10 @@ export async function addResultParagraphs(
 ): Promise<NotificationMessage> {
   const { problems } = await alarms.readMachines();
   const otherRuns = runtime === undefined ? [] : await describeOtherRuns(runtime, state);
-  const result = describeResult(state, problems, otherRuns);
+  const result = summarizeEarlierProblems(describeResult(state, problems, otherRuns), state);
   const week = runtime && (await readWeekSummary(runtime, state, problems.length + otherRuns.length === 0));
   const saves = runtime !== undefined && isWeeklyResult(state, runtime) ? await describeAllSaves(runtime) : [];
-  const howTo = findHowTo(problems.filter(({ run }) => run === state.run)) ?? findHowTo(problems.filter(isUnansweredDamage));
+  const howTo = findHowTo(problems.filter(({ run }) => run === state.run));
   return {
     ...message,
     ...omitUndefined({ howTo }),
@@ -39,9 +40,21 @@ export async function addResultParagraphs(
   };
 }
 
-/** A result begins with such a problem, unless the run has one of its own. */
-function isUnansweredDamage(problem: MachineProblem): boolean {
-  return problem.kind === 'damage' && isReported(problem);
+/**
+ * An earlier problem has had its own message and has its weekly reminder, so a result only names its machine. That keeps good news from
+ * reading as an all-clear. A rollback that has worked is not even named.
+ */
+function summarizeEarlierProblems(paragraphs: readonly Paragraph[], { nodesDone }: RunState): readonly Paragraph[] {
+  // It is this run's news that a machine is still down after a further update.
+  const isPatchedAgain = ({ level, machines = [] }: Paragraph): boolean =>
+    level === 'important' && nodesDone.some(({ machine, packages }) => packages > 0 && machines.includes(machine));
+  const own = paragraphs.filter((one) => one.isEarlier !== true || isPatchedAgain(one));
+  const open = paragraphs.filter((one) => !own.includes(one) && one.level !== 'minor');
+  if (open.length === 0) return own;
+  const named = new Map(open.flatMap(({ machines = [], names }) => machines.map((title, at) => [title, names?.[at] ?? title] as const)));
+  const [machines, names] = [[...named.keys()], [...named.values()]];
+  const headline = `An earlier problem is still open on ${formatShortList(names)}`;
+  return [...own, { ...buildParagraph('known', headline, [], cmd`proxroll status`), machines, names, isEarlier: true }];
 }
 
 async function describeAllSaves({ ports }: Runtime): Promise<readonly Paragraph[]> {
