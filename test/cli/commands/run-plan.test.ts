@@ -8,7 +8,7 @@ const createCluster = () => SimulatedProgram.make({ world: presetWorlds['three-n
 
 test('pauses a run that finds another plan, and repeats its options in the command for the new plan', async () => {
   const service = await createCluster();
-  assert.equal(await service.runs(['run', '--service', '--node', 'pve2', '--stage', 'pve', '--plan', '0123456789ab']), 4);
+  assert.equal(await service.runs(['run', '--service', '--node', 'pve2', '--stage', 'nodes', '--plan', '0123456789ab']), 4);
   assert.match(service.log, /\[plan\.moved\].*new plan: proxroll run --node pve2 --stage nodes$/m);
   assert.notEqual(service.world.node('pve2').apt.pending.length, 0);
 });

@@ -30,7 +30,6 @@ test('a guest-only run skips the nodes, and a node-only run skips the guests', a
   const nodesOnly = await planned('--stage', 'nodes');
   assert.doesNotMatch(nodesOnly, /^guests$/m);
   assert.match(nodesOnly, /pve2[^]*proxroll run --stage nodes --plan/);
-  assert.equal(await planned('--stage', 'pve'), nodesOnly);
   assert.equal(await service.runs(['run', '--service', '--stage', 'guests']), Exit.ok);
   assert.doesNotMatch(service.log, /pve\/pve2/);
   assert.equal(service.world.guest(110).inside?.apt.pending.length, 0);
@@ -39,8 +38,7 @@ test('a guest-only run skips the nodes, and a node-only run skips the guests', a
 
 test('rejects an unknown stage, and nodes without their stage, with advice', async () => {
   const service = await cluster();
-  const strange = await service.calls(['plan', '--stage', 'guest']);
-  assert.match(strange.err, /there is no stage guest[^]*give one of: nodes, guests/);
+  for (const name of ['guest', 'pve']) assert.match((await service.calls(['plan', '--stage', name])).err, /must be one of: nodes, guests/);
   const both = await service.calls(['plan', '--stage', 'guests', '--node', 'pve1']);
   assert.match(both.err, /--node selects nodes, but --stage guests does not patch nodes/);
 });
