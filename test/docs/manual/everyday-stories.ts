@@ -219,7 +219,7 @@ export const everydayStories: readonly Story[] = [
   },
   {
     page: 'how-to/update-applications.md',
-    title: 'the applications are that cannot say are tried weekly, and the check is made',
+    title: 'applications that cannot say are tried weekly, and the check is made',
     site: buildServer({ apps: { services: ['docker.service', 'nginx.service'] } }),
     async play(owner) {
       await setUp(owner);
