@@ -24,7 +24,12 @@ export function container(name: string, inside: OsSpec, more: Partial<GuestSpec>
 }
 
 /** It begins at noon of day 4, a Monday. Runs begin at 03:00. */
-export async function installSite(guests: Readonly<Record<number, GuestSpec>>, settings: object = {}, entries: object = {}, hasTimers = true) {
+export async function installSite(
+  guests: Readonly<Record<number, GuestSpec>>,
+  settings: object = {},
+  entries: object = {},
+  hasTimers = true,
+) {
   const storages = {
     shared: { type: 'nfs', content: 'iso', nodes: [] },
     local: { type: 'dir', content: 'iso,vztmpl,backup', totalBytes: 94 * GiB, usedBytes: 8 * GiB },
