@@ -43,7 +43,7 @@ function namesAnyMachine(fields: Fields): boolean {
 
 const listSchema = z.array(z.looseObject({ subject: z.string().optional(), machine: z.string().optional() }));
 
-/** Adds the VMID and the name to the entries of a file of alerts. Returns `undefined` if none lacks them. */
+/** Adds the VMID and the name to the entries of a file of alerts or verdicts. Returns `undefined` if none lacks them. */
 export function addGuestNames(text: string): object | undefined {
   const file = parseJsonText(text, z.looseObject({}));
   const lists = Object.entries(file ?? {}).flatMap(([key, value]) => {

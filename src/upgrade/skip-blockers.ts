@@ -34,7 +34,10 @@ const patterns: readonly (readonly [SkipBlocker, RegExp])[] = [
   ['authority', /^the CA /],
   ['scrape', /^Prometheus /],
   ['other-failures', /^too many machines have failed/],
-  ['withheld', /left out|skipped|^more updates may be pending|^it has no automatic rollback|pinned/],
+  [
+    'withheld',
+    /left out|skipped|^more updates may be pending|^it has no automatic rollback|pinned|rejected|new kernel series|waits for (the lead node|a damaged guest)|not approved|no longer available|failed on other machines|must match the node's driver|from a broken repository/,
+  ],
   [
     'settings',
     /expects the name|guests\.patch|, so it needs \{|^it has upgrade$|does not run systemd|was detected as|placeholder|is a node of this cluster|^no guest in this cluster/,
@@ -43,7 +46,7 @@ const patterns: readonly (readonly [SkipBlocker, RegExp])[] = [
 
 /** Other words are mostly those of a command that has failed. */
 export function findOldSkipBlocker(why: string): SkipBlocker {
-  const words = why.replace(/[:;(].*/s, '');
+  const words = why.replace(/^not started, because /, '').replace(/[:;(].*/s, '');
   return patterns.find(([, pattern]) => pattern.test(words))?.[0] ?? 'unreadable';
 }
 

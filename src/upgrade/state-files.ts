@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { changelogCacheFolder } from '../engine/cves/changelog-cache.ts';
+import { exposurePath } from '../engine/inventory/exposure-file.ts';
 import { inventoryPath } from '../engine/inventory/inventory-file.ts';
 import { machineRecordsPath } from '../engine/records/record-store.ts';
 import { parseJsonText } from '../engine/state-files/json-file.ts';
@@ -54,7 +55,7 @@ async function convertDocument(path: string, text: string | undefined, store: St
   if (text === undefined) return undefined;
   if (path === updateTrialsPath) return convertUpdateTrials(text);
   if (path === dismissalsPath) return convertDismissals(text);
-  if (path === alertsPath) return addGuestNames(text);
+  if (path === alertsPath || path === exposurePath) return addGuestNames(text);
   if (path === exposureAlertsPath) {
     const converted = await convertExposureAlerts(text, withUpgradedState(store));
     return addGuestNames(converted === undefined ? text : JSON.stringify(converted)) ?? converted;

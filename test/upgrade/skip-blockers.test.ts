@@ -8,6 +8,8 @@ function convert(causeId: string): unknown {
 
 for (const [old, causeId] of [
   ['unpatched/17/its root file system is  % full ', 'unpatched/17/disk-space'],
+  ['unpatched/17/failed on other machines', 'unpatched/17/withheld'],
+  ['unpatched/17/not started, because too many machines have failed', 'unpatched/17/other-failures'],
   ['unpatched/17/cannot connect', 'unpatched/17/unreadable'],
   ['unpatched/17/its backup storage nas is offline on pve', 'unpatched/17/backup-storage'],
   ['unpatched/17/storage tank has  free, and patching this guest needs /pve1/tank', 'unpatched/17/pool-space/pve1/tank'],
