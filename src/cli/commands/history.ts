@@ -38,6 +38,7 @@ import { periodReportOutput } from '../json/period-report.ts';
 import { findClosestName, listMeanings, nameNode, nameStoredMachine, type NamedMachine } from '../../engine/targets/machine-names.ts';
 import { requireMachine } from '../options/machine-argument.ts';
 import type { GuestIdentities } from '../../model/guests/guest-identities.ts';
+import { identifyRecordedGuests } from '../../model/records/machine-record.ts';
 
 interface HistoryOptions {
   readonly since?: number;
@@ -136,7 +137,10 @@ async function showPeriod(session: CliSession, options: HistoryOptions): Promise
   if (since !== undefined && since > until) throw new CommandRefusedError('--since is later than --until', '', 'swap the two dates');
   if (!machines && (json || since === undefined)) return listRuns(session, options);
   const report = await readPeriodReport(session, options);
-  if (json) return session.printJson(periodReportOutput, report);
+  if (json) {
+    const records = await (await session.connectForRecords()).readMachineRecords();
+    return session.printJson(periodReportOutput, report, identifyRecordedGuests(records));
+  }
   session.print(`${formatPeriodReport(report, session.textOptions())}${machines ? '' : '\n'}`);
   if (!machines) await listRuns(session, options);
 }
@@ -249,7 +253,7 @@ async function showRun(session: CliSession, run: string, json: boolean): Promise
   if (json)
     session.printJson(
       journalOutput,
-      entries.map(({ clock: _clock, identities: _identities, ...entry }) => entry),
+      entries.map(({ clock: _clock, ...entry }) => entry),
       state,
     );
   else session.print(formatFullRunLog(entries, session.globals.debug));

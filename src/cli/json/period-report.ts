@@ -14,6 +14,7 @@ import { dismissalNote } from './open-problem.ts';
 import type { DismissalRecord } from '../../model/records/dismissal.ts';
 import { packageChanges } from './packages.ts';
 import { coverages } from '../../model/inventory/machine-summary.ts';
+import { machineTitle } from './machines.ts';
 
 const periodFields = { sinceMs: [number, 'The beginning.'], untilMs: [number, 'The end.'] } as const;
 
@@ -44,7 +45,7 @@ const fix = object<TimedFix>({
 });
 
 const machine = object<MachinePeriod>({
-  machine: [text, "The machine's name."],
+  machine: [machineTitle, "The machine's name."],
   coverage: [
     optional(oneOf(...coverages)),
     'Whether proxroll patches it today, or why not. It is missing if the inventory does not have the machine.',
@@ -63,7 +64,7 @@ const machine = object<MachinePeriod>({
 });
 
 const dismissal = object<Omit<DismissalRecord, 'vmid'>>({
-  machine: [text, "The machine's name at that time."],
+  machine: [machineTitle, "The machine's name at that time."],
   summary: [text, 'What was wrong.'],
   note: [dismissalNote, 'Who has dismissed it, when and why.'],
   endedAtMs: [optional(number), 'When the dismissal ended, if that was within the period.'],

@@ -12,11 +12,12 @@ import { explanationFields, findings } from './findings.ts';
 import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
 import type { Postponement } from '../../model/run/pause.ts';
 import type { ScheduleHold } from '../../model/holds-and-freezes/schedule-hold.ts';
+import { machineTitle } from './machines.ts';
 
 export const scheduleNameField = [optional(text), 'The named schedule whose settings the run uses.'] as const;
 
 const unpatchedMachine = object<UnpatchedMachine>({
-  subject: [text, 'The name in plans and logs.'],
+  subject: [machineTitle, 'The name in plans and logs.'],
   why: [text, 'Why it is not fully patched.', { as: 'reason' }],
   remedy: [optional(text), 'What would get it patched.'],
   preventsSuccess: [boolean, 'False for an ordinary cause, such as a hold or a stopped guest.'],
