@@ -35,7 +35,7 @@ test('repairs a broken guest after a confirmation, ends its damage and reports t
   const { site, guest, call, hasUpdate } = await patchOvernight();
   assert.match(
     await call('rollback wiki --dry-run', 0),
-    /libexpat1 from 2.7.1-2\+deb13u1 back to 2.7.1-2.* since 2026-03-02 03:00 UTC \(5 h/,
+    / since 2026-03-02 03:00 UTC \(5 h.*libexpat1 from 2.7.1-2\+deb13u1 back to 2.7.1-2/,
   );
   assert.match(await call('status --verbose'), /proxroll rollback 110 --snapshot proxroll-\S+/);
   assert.match(await call('rollback wiki', 0, 'n'), /is saved on its ZFS storage first.*Nothing was started/);

@@ -74,12 +74,12 @@ export async function planRequestedRollback(
   const isStopped = valueOrDefault(guest.status, undefined)?.kind === 'stopped';
   const plannedWork = [
     `goes back to ${getCopyKind(snapshot)} ${snapshot}, from before ${runs.length === 1 ? 'its last update' : `its last ${runs.length} runs`}`,
-    ...updates.map(({ name, from, to }) =>
-      name === updateCommandName ? 'takes back what its update command has done' : `${name} from ${to} back to ${from}`,
-    ),
     `discards all changes to its disks and settings since ${formatZonedDateTime(snapshotAtMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - snapshotAtMs))} ago)`,
     ...(restore === undefined ? [] : describeRestoreWork(restore, guest)),
     ...describeSharedWork(guest, cluster),
+    ...updates.map(({ name, from, to }) =>
+      name === updateCommandName ? 'takes back what its update command has done' : `${name} from ${to} back to ${from}`,
+    ),
     describeRollbackSave(save),
     ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
     ...newer.map((name) => `loses proxroll's newer snapshot ${name}, because its storage can only return to the newest one`),

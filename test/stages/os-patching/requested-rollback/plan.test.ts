@@ -46,8 +46,8 @@ test('says what goes back, what is discarded and how that is saved', async () =>
   const turn = await planTurn();
   assert.deepEqual(turn.plannedWork, [
     'goes back to snapshot proxroll-a, from before its last update',
-    'nginx from 1.26.3-4 back to 1.26.3-3',
     'discards all changes to its disks and settings since 2026-02-28 23:00 UTC (5 h ago)',
+    'nginx from 1.26.3-4 back to 1.26.3-3',
     'its present state is saved in a second snapshot first, which stays until you delete it',
     'is shut down, started again and verified',
     'later runs will not repeat this update in it',
