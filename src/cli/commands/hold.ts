@@ -98,7 +98,7 @@ function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions
 
 /** A shell would split a name such as `ct 102` or `node pve1`, so advice uses the form that means the same in one word. */
 function toSingleWord(name: string): string {
-  return posixQuote(`${parseVmidReference(name) ?? name.trim().replace(/^(node|machine)\s*[\s:/]\s*/i, '$1:')}`);
+  return posixQuote(`${parseVmidReference(name.split('(')[0] ?? '') ?? name.trim().replace(/^(node|machine)\s*[\s:/]\s*/i, '$1:')}`);
 }
 
 async function hold(session: CliSession, target: HoldTarget, options: HoldOptions): Promise<void> {
