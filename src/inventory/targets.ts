@@ -132,5 +132,7 @@ function listWithoutContact(row: InventoryRow, reason: SkipReason): InventoryTar
  * Adds the reason why a run would skip the machine. If the row already has a reason, that reason is kept, because a run would report it.
  */
 export function addSkipReason(row: InventoryRow, reason: SkipReason | undefined): InventoryRow {
-  return reason === undefined ? row : { skipReason: { why: formatSkipReason(reason), ...omitUndefined({ fix: reason.remedy }) }, ...row };
+  return reason === undefined
+    ? row
+    : { skipReason: { why: formatSkipReason(reason), ...omitUndefined({ blocker: reason.blocker, fix: reason.remedy }) }, ...row };
 }

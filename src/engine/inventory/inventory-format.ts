@@ -136,7 +136,7 @@ const rowSchema = z.object({
     .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, summary: text })), holdsKernel: z.boolean() })
     .exactOptional(),
   schedules: z.array(text).exactOptional(),
-  skipReason: z.object({ why: advice, fix: advice.exactOptional() }).exactOptional(),
+  skipReason: z.object({ blocker: text.exactOptional(), why: advice, fix: advice.exactOptional() }).exactOptional(),
   cveFixes: references,
 });
 

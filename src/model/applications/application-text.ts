@@ -9,7 +9,7 @@ export const applicationKindLabels: Readonly<Record<ApplicationKind, string>> = 
   command: 'update command',
 };
 
-const blockerLabels: Readonly<Record<ApplicationBlocker['kind'], string>> = {
+export const blockerLabels: Readonly<Record<ApplicationBlocker['kind'], string>> = {
   unsupported: 'cannot be updated',
   refused: 'its updater refuses',
   failed: 'update failed',

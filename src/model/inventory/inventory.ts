@@ -52,7 +52,7 @@ export interface InventoryRow {
   readonly drainedSinceMs?: number;
   readonly worsening?: NodeWorsening;
   /** Why the next run will skip the machine. It is missing if nothing keeps a run from patching it. */
-  readonly skipReason?: { readonly why: RichText; readonly fix?: RichText };
+  readonly skipReason?: { readonly blocker?: string; readonly why: RichText; readonly fix?: RichText };
   /** The schedules that install its updates. It is missing without named schedules, because the timer then includes every machine. */
   readonly schedules?: readonly string[];
   /** True if runs execute the machine's `update` setting as it is written. */

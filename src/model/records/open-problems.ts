@@ -43,6 +43,7 @@ export interface MachineProblem {
 
 export interface ProblemFacts extends Partial<TurnBrief> {
   readonly code?: string;
+  readonly blocker?: string;
   /** True if it is the problem of a hook. */
   readonly isHook?: true;
   /** What a dismissal has to name to cover the problem. */
@@ -240,6 +241,7 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
     ...fault.brief,
     ...omitUndefined({
       code: fault.code,
+      blocker: fault.blocker,
       isHook: record.isHook,
       isObstacleGone: fault.obstacle?.isGone,
       state: findState(record, fault),

@@ -3,6 +3,7 @@ import type { MachineProblem } from '../../model/records/open-problems.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { isUnhealthyAtEnd } from '../../engine/outcome/outcome.ts';
+import type { InventoryRow } from '../../model/inventory/inventory.ts';
 
 /** Returns true if an open problem describes how the machine's turn in this run has ended. */
 export function isTurnReported(problems: readonly MachineProblem[], subject: string, run: string): boolean {
@@ -17,6 +18,15 @@ export function isSkipReported(problems: readonly MachineProblem[], subject: str
 /** A machine with an open problem can have other notes, so only the very cause that the problem stores is a repetition. */
 export function isNoteReported(problems: readonly MachineProblem[], subject: string, note: RichText): boolean {
   return problems.some(({ machine, summary, facts }) => machine === subject && [summary, facts?.headline].includes(String(note)));
+}
+
+/** Returns true if an open problem is about the blocker for which the next run would skip the machine. */
+export function isBlockerReported(problems: readonly MachineProblem[], { title, skipReason }: InventoryRow): boolean {
+  const { blocker, why = '' } = skipReason ?? {};
+  return (
+    isNoteReported(problems, title, why) ||
+    (blocker !== undefined && problems.some(({ machine, facts }) => machine === title && facts?.blocker === blocker))
+  );
 }
 
 /** A doubt, remaining work and a failed final check become the problem of their machine when the run ends. */

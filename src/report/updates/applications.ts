@@ -1,6 +1,7 @@
 /** Formats the applications of one machine, or of all. */
 import {
   applicationKindLabels,
+  blockerLabels,
   describeApplicationState,
   formatAvailableVersion,
   formatInstalledVersion,
@@ -10,9 +11,8 @@ import type { InventoryRow } from '../../model/inventory/inventory.ts';
 import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 
-function summarize(application: Application): string {
+function summarize(application: Application, state = describeApplicationState(application)): string {
   const { installed, available, kind } = application;
-  const state = describeApplicationState(application);
   if (kind === 'command') return state;
   const versions = {
     current: `${installed ?? 'it'} is up to date`,
@@ -22,11 +22,18 @@ function summarize(application: Application): string {
   return state === '' ? versions : `${versions} (${state})`;
 }
 
+/** The cause of a failure is left to its open problem, which stands above the table. */
 export function formatApplicationOverview(rows: readonly InventoryRow[], width: number): readonly string[] {
   return formatTitledBlock(
     'Applications:',
     rows.flatMap(({ title, applications = [] }) =>
-      applications.flatMap((one) => wrapWithIndent(`  ${title}: `, `${one.name}: ${summarize(one)}`, width)),
+      applications.flatMap((one) =>
+        wrapWithIndent(
+          `  ${title}: `,
+          `${one.name}: ${summarize(one, one.blocker?.kind === 'failed' ? blockerLabels.failed : undefined)}`,
+          width,
+        ),
+      ),
     ),
   );
 }

@@ -14,7 +14,6 @@ import { formatCvesOfPackages, formatPackageTable } from './package-table.ts';
 import { describeKernelPin, formatUnpinAdvice } from '../../model/kernels/kernel-pin.ts';
 import { formatWithholding } from '../../model/rejected-versions/rejection-text.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
-import { isNoteReported } from '../status/repeated-problems.ts';
 import { formatGuestReleaseCheck } from '../../model/cluster/supported-upgrade.ts';
 import { rich, type RichText } from '../../model/text/rich-text.ts';
 import { listStatusLabels } from '../../model/inventory/machine-summary.ts';
@@ -25,6 +24,7 @@ import type { TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { describeNextStart, describeRefusedStart } from './next-start.ts';
 import { formatEnrolmentLines } from '../plan/pending-updates.ts';
 import { formatPackageHoldAdvice } from '../../model/inventory/exposure-advice.ts';
+import { isBlockerReported } from '../status/repeated-problems.ts';
 
 export interface PatchingFacts {
   readonly outlook?: PatchOutlook | undefined;
@@ -122,12 +122,7 @@ function listFacts(
     ['fix', isOutOfSupport ? '' : (findFixSourceAdvice(row, whyUnknown) ?? '')],
     ['fix', worsening === undefined ? '' : formatWorseningAdvice(row.name)],
     ['fix', obstacle?.remedy ?? blocker?.advice ?? ''],
-    [
-      'fix',
-      skipReason === undefined || enrolment !== undefined || isNoteReported(problems, row.title, skipReason.why)
-        ? ''
-        : (skipReason.fix ?? ''),
-    ],
+    ['fix', skipReason === undefined || enrolment !== undefined || isBlockerReported(problems, row) ? '' : (skipReason.fix ?? '')],
   ];
 }
 

@@ -24,13 +24,13 @@ import type { PendingUpdate } from '../../model/inventory/inventory.ts';
 import type { WithheldUpdate } from '../../model/packages/package-set.ts';
 import { listLeftOutUpdates } from '../../model/rejected-versions/rejection-text.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
-import { isNoteReported } from '../status/repeated-problems.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
 import { formatGuestReleaseCheck, oldRelease } from '../../model/cluster/supported-upgrade.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 import { isLeftAlone, summarizeRows, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
 import type { TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { describeUnchecked, formatVerdict, judgeSite } from './verdict.ts';
+import { isBlockerReported } from '../status/repeated-problems.ts';
 
 /** Formats the short summary that `status` shows. */
 export function formatInventorySummary(
@@ -204,8 +204,7 @@ function listRowNotes({
   const listPackages = (label: string, names: readonly string[] = []) =>
     names.length === 0 ? [] : [`${label}: ${formatShortList(names)}`];
   const isSkipExplained =
-    skipReason !== undefined &&
-    (whyUnknown?.endsWith(String(skipReason.why)) === true || isNoteReported(problems, row.title, skipReason.why));
+    skipReason !== undefined && (whyUnknown?.endsWith(String(skipReason.why)) === true || isBlockerReported(problems, row));
   return [
     ...(row.worsening === undefined || problems.some(({ kind }) => isWorsening(kind)) ? [] : [describeWorsening(row.worsening)]),
     ...(isOutOfSupport ? [`support for ${release?.name} ended ${formatSupportEnd(release ?? {})}`] : []),
