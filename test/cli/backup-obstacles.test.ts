@@ -47,7 +47,7 @@ test('a storage that fills up during the run skips its guests, and stops no othe
   const program = await makeProgram([large, large, large, large, large, large, {}], withFree(10), schedule);
   assert.equal(await program.runs(['run', '--service', '--schedule', 'nightly']), 0, program.log);
   assert.deepEqual(listCommands(program, 'upgrade'), ['ct 120 (app0)', 'ct 126 (app6)']);
-  assert.match(await readText(program, 'status', '--verbose'), /ct 125 \(app5\) skipped: .*storage usb on pve1 has 4 GiB free/);
+  assert.match(await readText(program, 'status', '--verbose'), /ct 125 \(app5\): not patched.{0,120}storage usb on pve1 has 4 GiB free/);
   assert.match(await readText(program, 'status', '--json'), /"preventsSuccess": ?true/);
 });
 
@@ -58,7 +58,7 @@ test('a storage that goes offline during the run skips its guests', async () => 
   };
   assert.equal(await program.runs(), 0, program.log);
   assert.deepEqual(listCommands(program, 'upgrade'), ['ct 120 (app0)', 'ct 125 (app5)']);
-  assert.match(await readText(program, 'status', '--verbose'), /ct 124 \(app4\) skipped: .*storage usb cannot be read/);
+  assert.match(await readText(program, 'status', '--verbose'), /ct 124 \(app4\): not patched.{0,120}storage usb cannot be read/);
 });
 
 test('a backup that outlasts each window is given up, and its copies do not pile up', async () => {
@@ -78,7 +78,7 @@ test('a backup that outlasts each window is given up, and its copies do not pile
   assert.deepEqual(listCommands(program, 'upgrade'), ['ct 121 (app1)']);
   assert.match(
     await readText(program, 'status', '--verbose'),
-    /ct 120 \(app0\) skipped.* make the maintenance window longer than the backup takes/,
+    /ct 120 \(app0\): not patched.{0,250} make the maintenance window longer than the backup takes/,
   );
   await passWeeks(3);
   assert.equal(listCommands(program, 'backup').length, 3);

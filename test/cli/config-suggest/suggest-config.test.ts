@@ -155,7 +155,8 @@ test('the recipes work once they are uncommented', async () => {
   ]);
   program.config = (await appendSuggestion(program)).replaceAll(/# (\S+: \{)/g, '$1');
   const { out, err } = await program.calls(['plan']);
-  for (const recipe of ['pihole', 'arch', 'community-scripts', 'home-assistant-os']) assert.ok(out.includes(recipe), out + err);
+  for (const recipe of ['application pihole', 'recipe:arch', 'application proxy', 'recipe:home-assistant-os'])
+    assert.ok(out.includes(recipe), out + err);
 });
 
 function createCluster(keys: string, config = ''): Promise<SimulatedProgram> {
