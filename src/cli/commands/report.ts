@@ -13,6 +13,7 @@ import { renderJson, type JsonType } from '../json/json-type.ts';
 import { reportOutput } from '../json/report.ts';
 import { noRunOutput } from '../json/status.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import type { GuestIdentities } from '../../model/guests/guest-identities.ts';
 
 interface ReportOptions {
   readonly verbose?: true;
@@ -48,11 +49,11 @@ export function addReportCommand(program: Command, session: CliSession): void {
       const { state, entries } = await actions.readRun(name);
       const isExecuting = state.phase === 'running' && reportServiceActivity(session, await readServiceActivity(actions));
       const report = buildRunReport(entries, await actions.readEarlierRuns(state.run), isExecuting);
-      await (json ? emitJson(reportOutput, report) : emit(await render(report)));
+      await (json ? emitJson(reportOutput, report, state) : emit(await render(report)));
 
-      async function emitJson<T>(type: JsonType<T>, value: T): Promise<void> {
-        if (output === undefined) session.printJson(type, value, state);
-        else await emit(formatJsonOutput(renderJson(type, value, state)));
+      async function emitJson<T>(type: JsonType<T>, value: T, ...sources: readonly GuestIdentities[]): Promise<void> {
+        if (output === undefined) session.printJson(type, value, ...sources);
+        else await emit(formatJsonOutput(renderJson(type, value, ...sources)));
       }
 
       async function emit(text: string): Promise<void> {
