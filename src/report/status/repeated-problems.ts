@@ -2,8 +2,9 @@
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { isUnhealthyAtEnd } from '../../engine/outcome/outcome.ts';
 import type { InventoryRow } from '../../model/inventory/inventory.ts';
+import { listProblemCauses } from '../../model/health/health.ts';
+import { formatCauseWithoutAdvice } from '../../model/run/cause.ts';
 
 /** Returns true if an open problem describes how the machine's turn in this run has ended. */
 export function isTurnReported(problems: readonly MachineProblem[], subject: string, run: string): boolean {
@@ -36,6 +37,9 @@ export function hasProblemFromRun(problems: readonly MachineProblem[], subject: 
 
 export function isWarningReported(problems: readonly MachineProblem[], warning: RunState['warnings'][number], state: RunState): boolean {
   const { subject, headline, isDoubt, isRemainingWork } = warning;
-  const isPartOfResult = (isDoubt ?? isRemainingWork) === true || isUnhealthyAtEnd(subject, state);
+  const isFinalFinding = state.unhealthy?.some(
+    (one) => one.subject === subject && listProblemCauses(one).map(formatCauseWithoutAdvice).includes(headline),
+  );
+  const isPartOfResult = (isDoubt ?? isRemainingWork ?? isFinalFinding) === true;
   return isNoteReported(problems, subject, headline) || (isPartOfResult && hasProblemFromRun(problems, subject, state.run));
 }
