@@ -28,7 +28,7 @@ async function createCluster() {
 
 test('pauses after the first node, reboots nothing after the resume either, and leaves the reboots to the next run', async () => {
   const { program, done, type } = await createCluster();
-  assert.match(await type('run', '--yes', '--no-reboot', '--pause-after-first-node'), /this run has --no-reboot/);
+  assert.match(await type('run', '--yes', '--no-reboot', '--pause-after-first-node'), /you have chosen --no-reboot/);
   assert.equal(done.length, 1);
   program.disk.files.delete('request.env');
   await type('resume');

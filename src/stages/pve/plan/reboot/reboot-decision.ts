@@ -117,6 +117,6 @@ export function findRebootBlocker(name: string, cluster: ClusterState, config: R
 export function describeRebootNever(name: string, config: RunConfig): string {
   const limit = findNodeLimit(config, name);
   if (limit !== undefined) return describeObstacle(limit);
-  if (config.spec?.overrides?.reboot === 'never') return 'this run has --no-reboot';
+  if (config.spec?.overrides?.reboot === 'never') return 'you have chosen --no-reboot';
   return `${getNodeSettingKey(config, name, 'reboot')} is set to never`;
 }
