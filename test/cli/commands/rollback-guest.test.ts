@@ -8,6 +8,7 @@ import type { PlannedGuestRollback } from '../../../src/engine/start-and-resume/
 import type { RollbackSave } from '../../../src/model/plan/rollback-save.ts';
 import { createRollbackFinding } from '../../../src/model/run/guest-rollback.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
+import { clusterState } from '../../builders/cluster.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { began, toRunState } from '../../report/run-fixtures.ts';
 import { buildStep } from '../../stages/os-patching/backup/backup-turn.ts';
@@ -23,7 +24,7 @@ function buildPlanned(save: RollbackSave = { kind: 'snapshot' }): PlannedGuestRo
     ...(save.kind === 'none' ? { skipsSave: true } : {}),
   };
   const plan = buildTestPlan({ nodePlans: [], machines: [buildTestMachinePlan({ machine: title, steps })] });
-  return { rollback, plan, findings: [] } as unknown as PlannedGuestRollback;
+  return { rollback, plan, cluster: clusterState(), findings: [] } as unknown as PlannedGuestRollback;
 }
 
 interface Situation {

@@ -104,12 +104,13 @@ test("a node's rollback takes back only its own kernel or version, and only from
 test('gives a deleted guest a row of its own, but not a renamed one', () => {
   const [{ update } = assert.fail()] = listRecordedUpdates(run);
   const patch = (name: string, at: number, guestUid?: string) => ({
-    update: { ...update, machine: `ct 110 (${name})`, atMs: day(at), ...(guestUid !== undefined && { guestUid }) },
+    update: { ...update, machine: `ct 110 (${name})`, vmid: 110, atMs: day(at), ...(guestUid !== undefined && { guestUid }) },
   });
   const wiki: InventoryRow = {
     ...node,
     kind: 'guest',
     title: 'ct 110 (wiki)',
+    vmid: 110,
     fingerprint: { kind: 'lxc', vmid: 110, uid: 'b' },
     fixHistory: { sinceMs: day(15), open: [], used: [] },
   };

@@ -81,7 +81,7 @@ test('names several runs and the update command, and starts a stopped guest', as
     { runs: ['a', 'b'], updates: [{ name: 'update-command', to: '', origin: '' }] },
   );
   assert.deepEqual(
-    [plannedWork[0], plannedWork[1], plannedWork[4]],
+    [plannedWork[0], plannedWork[2], plannedWork[4]],
     [
       'goes back to snapshot proxroll-a, from before its last 2 runs',
       'takes back what its update command has done',

@@ -91,7 +91,7 @@ test('a stopped turn starts its guests again, and ends once', async () => {
       packages: 0,
       rebooted: false,
       left: ['it is stuck (exit code 1); next: proxroll resume'],
-      causes: [{ code: 'turn.skipped', headline: 'it is stuck (exit code 1)', advice: 'proxroll resume' }],
+      causes: [{ code: 'turn.skipped', blocker: 'other-failures', headline: 'it is stuck (exit code 1)', advice: 'proxroll resume' }],
     },
   ]);
 });
