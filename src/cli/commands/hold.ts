@@ -24,7 +24,7 @@ import { holdOutput } from '../json/controls.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { findScheduleToHold, holdSchedule, unholdSchedule } from './hold-schedule.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
-import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
+import { parseTypedGuest } from '../../model/guest-selectors/selector.ts';
 
 interface HoldOptions {
   readonly cluster?: true;
@@ -98,7 +98,7 @@ function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions
 
 /** A shell would split a name such as `ct 102` or `node pve1`, so advice uses the form that means the same in one word. */
 function toSingleWord(name: string): string {
-  return posixQuote(`${parseVmidReference(name.split('(')[0] ?? '') ?? name.trim().replace(/^(node|machine)\s*[\s:/]\s*/i, '$1:')}`);
+  return posixQuote(`${parseTypedGuest(name)?.vmid ?? name.trim().replace(/^(node|machine)\s*[\s:/]\s*/i, '$1:')}`);
 }
 
 async function hold(session: CliSession, target: HoldTarget, options: HoldOptions): Promise<void> {

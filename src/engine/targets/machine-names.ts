@@ -1,7 +1,7 @@
 /** Decides which machine a name on the command line means. Every command that takes a machine asks here, so all take the same forms. */
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { Config } from '../../config/schema.ts';
-import { findGuestName, parseGuestSelector, type SelectableGuest } from '../../model/guest-selectors/selector.ts';
+import { findGuestName, parseGuestSelector, type SelectableGuest, parseTypedGuest } from '../../model/guest-selectors/selector.ts';
 import { formatGuestTitle } from '../../model/guests/guest.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
@@ -87,8 +87,9 @@ function findMachineKey(vmid: number, { machines }: MachinesConfig): string | un
 export function listMeanings<Machine extends NamedMachine>(input: string, machines: readonly Machine[]): readonly Machine[] {
   const word = input.trim().normalize('NFC');
   const selector = parseGuestSelector(word);
-  const vmid = selector?.kind === 'vmid' ? selector.vmid : undefined;
-  const guestName = selector?.kind === 'name' ? selector.name : undefined;
+  const typed = parseTypedGuest(word);
+  const vmid = typed?.vmid;
+  const guestName = selector?.kind === 'name' ? selector.name : typed?.name;
   const [, prefix = '', qualified] = /^(node|machine)\s*[\s:/]\s*(.+)$/i.exec(word) ?? [];
   const listMatches = (fold: (name: string) => string): readonly Machine[] => {
     const isSame = (a: string | undefined, b: string | undefined): boolean => a !== undefined && b !== undefined && fold(a) === fold(b);
@@ -99,11 +100,7 @@ export function listMeanings<Machine extends NamedMachine>(input: string, machin
     // A former name does not make the present name of another guest ambiguous.
     const named = present.length > 0 ? present : guests.filter(({ formerNames = [] }) => formerNames.some((one) => isSame(one, guestName)));
     return machines.filter(
-      (one) =>
-        named.includes(one) ||
-        (one.kind === 'guest' && isSame(one.title, word)) ||
-        isCalled(one.key, 'machine') ||
-        (one.kind === 'node' && isCalled(one.name, 'node')),
+      (one) => named.includes(one) || isCalled(one.key, 'machine') || (one.kind === 'node' && isCalled(one.name, 'node')),
     );
   };
   const exact = listMatches((name) => name);

@@ -31,6 +31,13 @@ export function parseVmidReference(text: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
+/** Reads a VMID that a person has typed, perhaps with the name after it, as in `ct 113 (wiki)`. */
+export function parseTypedGuest(text: string): { readonly vmid: number; readonly name: string | undefined } | undefined {
+  const [, reference = text, name] = /^([^(]*)\((.*)\)\s*$/.exec(text) ?? [];
+  const vmid = parseVmidReference(reference);
+  return vmid === undefined ? undefined : { vmid, name };
+}
+
 const namePattern = /^[a-z0-9][a-z0-9.-]{0,252}$/i;
 const tagPattern = /^\w[\w.+-]{0,252}$/;
 const poolPattern = /^[\w.-]{1,128}(\/[\w.-]{1,128}){0,2}$/;
