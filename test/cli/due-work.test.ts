@@ -64,6 +64,7 @@ test('no start is lost while a person has turned the timer off', async () => {
   site.timerOnSince = '04-06 12:00';
   await site.advanceTo('04-07 12:00');
   await site.type('notify plan');
+  await site.type('updates --refresh');
   assert.match(await site.type('status'), /^0: /);
   assert.equal(site.wakeTime, undefined);
 });

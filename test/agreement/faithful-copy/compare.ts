@@ -66,6 +66,6 @@ function flatten(value: unknown, path: string): readonly string[] {
 
 function getEntryName(item: unknown): string | undefined {
   if (typeof item !== 'object' || item === null) return undefined;
-  const { id, subject, title, name, node, package: pinned } = item as Readonly<Record<string, string | undefined>>;
-  return id ?? subject ?? title ?? name ?? node ?? pinned;
+  const { id, subject, title, name, machine, node, package: pinned } = item as Readonly<Record<string, string | undefined>>;
+  return id ?? subject ?? title ?? name ?? machine ?? node ?? pinned;
 }

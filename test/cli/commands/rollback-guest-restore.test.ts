@@ -144,16 +144,19 @@ test('stops a restore before it fills the pool', async () => {
   assert.equal(Math.round(world.storages.getFreeBytes('thin', node) / 2 ** 20), 1536);
 });
 
+/** The restore ends halfway between two polls of its storage, so that only the check after it can see the full storage. */
+const restoreMs = 42_500;
+
 for (const [title, freesAfterMs, cause] of [
   ['is still full', undefined, /storage files on pve1 has filled up/],
   ['has room again', 2, /has logged "I\/O error, dev loop0"/],
 ] as const)
   test(`does not trust a restore that succeeds although its storage has filled up and ${title}`, async () => {
-    const { world, node, call, observe, onRestore } = await patchOvernight({ storage: 'files' });
+    const { world, node, call, observe, onRestore } = await patchOvernight({ storage: 'files', backupMs: restoreMs });
     const before = observe();
     let takenBytes = 0;
-    onRestore(39_999, () => world.storages.write('files', node, (takenBytes = world.storages.getFreeBytes('files', node))));
-    if (freesAfterMs !== undefined) onRestore(39_999 + freesAfterMs, () => world.storages.write('files', node, -takenBytes));
+    onRestore(restoreMs - 1, () => world.storages.write('files', node, (takenBytes = world.storages.getFreeBytes('files', node))));
+    if (freesAfterMs !== undefined) onRestore(restoreMs - 1 + freesAfterMs, () => world.storages.write('files', node, -takenBytes));
     assert.match(await call('rollback 110 --yes'), cause);
     assert.deepEqual(observe(), before);
   });
