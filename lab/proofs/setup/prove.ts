@@ -175,11 +175,11 @@ async function verifyInterruptions({ node, expect }: Site): Promise<void> {
   await node.waitUntilIdle();
   const full =
     await node.type(`cp -a /etc/proxroll /root/etc && mount -t tmpfs -o size=16k full /etc/proxroll && cp -a /root/etc/. /etc/proxroll
-    cat /dev/zero >/etc/proxroll/filler 2>/dev/null; proxroll setup --guests no --nodes manual 2>&1 | tail -n 4
+    cat /dev/zero >/etc/proxroll/filler 2>/dev/null; proxroll setup --guests only-tell --nodes manual 2>&1 | tail -n 4
     cmp /root/etc/config.yaml ${configFile} && echo same; ls /etc/proxroll; systemctl is-active proxroll.timer; umount /etc/proxroll`);
   expect('a full disk leaves the old file, and the timer on', full, /is full .* same config\.yaml filler active $/);
-  const killed = await node.type(`proxroll setup --applications yes >/dev/null; cp ${configFile} /root/yes
-    proxroll setup --applications no >/dev/null; cp ${configFile} /root/no
+  const killed = await node.type(`proxroll setup --applications yes >/dev/null 2>&1; cp ${configFile} /root/yes
+    proxroll setup --applications no >/dev/null 2>&1; cp ${configFile} /root/no
     for delay in 0 0.002 0.005 0.02; do
       touch /root/mark; proxroll setup --applications yes >/dev/null & pid=$!
       while kill -0 $pid && [ ! /var/lib/proxroll/setup.json -nt /root/mark ]; do :; done; sleep $delay; kill -9 $pid; wait $pid 2>/dev/null
@@ -208,7 +208,7 @@ async function verifyReversals(site: Site): Promise<void> {
     await publishFix(site, 3 + night);
     await site.typeInGuest(
       110,
-      `rm -f ${scriptMark}; cat >/usr/bin/update <<'END'\n# https://example.invalid/community-scripts/ct/wiki.sh\ntouch ${scriptMark}; echo '\u2714 Updated'\nEND`,
+      `rm -f ${scriptMark}; cat >/usr/bin/update <<'END'\n# community-scripts\ntouch ${scriptMark}; echo '\u2714 Updated'\nEND`,
     );
     await passNight(site, day);
     const script = await site.typeInGuest(110, `test -e ${scriptMark} && echo ran || echo idle`);
