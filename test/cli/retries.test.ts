@@ -46,6 +46,7 @@ test('patching the remaining node by hand ends the retry and its advice', async 
   const site = await skipRebootOfPve2();
   await site.program.runs(['run', '--service', '--node', 'pve2']);
   await site.advanceTo('04-08 12:00');
+  await site.type('updates --refresh');
   const status = await site.type('status --verbose');
   assert.match(status, /^0: .*next run: Sun 2026-05-03 04:00/);
   assert.doesNotMatch(status, /qm unlock|stale:/);
