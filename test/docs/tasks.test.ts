@@ -82,8 +82,6 @@ testTask('Patch every week, with messages on your phone', {
     assert.deepEqual(listTitles(), [
       'This is a test message (pve1)',
       '2 nodes, 2 guests and 1 external machine will be patched on Sun 05:00 (shop)',
-      'pve2 is about to reboot (shop)',
-      'pve1 is about to reboot (shop)',
       '2 nodes, 2 guests and 1 external machine were patched (shop)',
     ]);
   },
@@ -99,7 +97,6 @@ testTask('Patch every week, with messages on your phone', {
       await reader.type('proxroll resume');
       assert.equal(reader.world.node('pve2').runningKernel, newKernel);
       assert.deepEqual(listTitles().slice(2), [
-        'pve2 is about to reboot (shop)',
         'pve2 is back, but its kernel has logged new errors, so patching waits for you (shop)',
         '1 node, 2 guests and 1 external machine were patched (shop)',
         'pve2 has got worse on its new kernel (shop)',
