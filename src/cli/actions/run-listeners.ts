@@ -106,13 +106,18 @@ export function createNotificationListener(
     });
   };
   const getTimes = (name: string): readonly string[] => (runtime && findSchedule(runtime.config, name))?.times ?? [];
+  const asksForNotices = (name: string): boolean => scopes[name]?.announce_runs === true;
+  const announcesEveryRun = (name: string): boolean =>
+    runtime !== undefined &&
+    findSchedule(runtime.config, name)?.config.announce_runs === true &&
+    (asksForNotices(name) || !startsMoreThanWeekly(getTimes(name)));
   const news = createNewsFilter({
     alarms,
     clock,
     schedules,
     runsMoreThanWeekly: (name) => startsMoreThanWeekly(getTimes(name)),
     getTimes,
-    asksForNotices: (name) => scopes[name]?.announce_runs === true,
+    asksForNotices,
     isQuietenedByHold: async (alert) => runtime !== undefined && isQuietenedByHold(runtime, alert),
     recheck: async (alert, keys) => runtime && recheckAlert(runtime, alert, keys),
   });
@@ -161,7 +166,8 @@ export function createNotificationListener(
       if (entry.event.type !== 'run.paused') {
         const message = buildJournalEventNotification(entry, state);
         const { trigger, plan } = state;
-        if (message?.kind === 'reboot' && isRebootExpected(state, runtime)) return notify({ ...message, isRoutine: true });
+        if (message?.kind === 'reboot' && isRebootExpected(state, announcesEveryRun(getScheduleName(state))))
+          return notify({ ...message, isRoutine: true });
         return message?.kind === 'started' && trigger === 'timer' && plan !== undefined
           ? notifyNews(() => news.filterStart(message, plan))
           : notify(message);
@@ -270,8 +276,7 @@ export function createNotificationListener(
 }
 
 /** The notice of a scheduled run has announced its reboots, so they are news only if somebody must unlock a machine afterwards. */
-function isRebootExpected(state: RunState, runtime: Runtime | undefined): boolean {
-  const isAnnounced = runtime !== undefined && findSchedule(runtime.config, getScheduleName(state))?.config.announce_runs === true;
+function isRebootExpected(state: RunState, isAnnounced: boolean): boolean {
   return state.trigger === 'timer' && isAnnounced && !state.warnings.some(({ needsUnlock }) => needsUnlock === true);
 }
 
