@@ -160,7 +160,7 @@ export function judgeMachine(
   if (host.failedUnits.length > 0) return 'unhealthy';
   const needsRestart = ['kernel', 'stuck', 'restart', 'fails-later'].includes(fate) && !hasRestarted();
   if (needsRestart && reboot !== 'never') return 'inexplicable';
-  return needsRestart || fate === 'update-declines' ? 'work-remaining' : 'done';
+  return needsRestart ? 'work-remaining' : 'done';
 }
 
 export function isFailingFate(fate: Machine['fate']): boolean {
