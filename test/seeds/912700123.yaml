@@ -268,4 +268,4 @@ chance:
   timer: true
   starts-over: true
 expect:
-  run: abandoned
+  run: finished
