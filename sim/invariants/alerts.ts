@@ -50,7 +50,8 @@ function mayBeDownWithGuest({ world, facts, journal, processes }: RunHistory, at
 
 function findBlockingAlert(history: RunHistory, atMs: number): string | undefined {
   const firing = new Map<string, string>();
-  for (const { event, atMs: changedMs } of history.facts) {
+  // The run's own facts lack what has happened during another run, while this one was paused.
+  for (const { event, atMs: changedMs } of history.world.log.entries) {
     if (changedMs > atMs) break;
     if (event.type !== 'alert') continue;
     if (event.isFiring) firing.set(`${event.name} ${event.instance}`, event.name);
