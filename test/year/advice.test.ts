@@ -16,7 +16,7 @@ test('the advice of some bad days on a stock server works', async () => {
     { name: 'internet-down', subject: '', day: 4, until: 5 },
   ] as const;
   const site = await openYearSite('stock-zfs');
-  const seen = await simulateDays({ site, seed: 0, events, firstDay: 3, days: 4, isOwnerLiteral: true });
+  const seen = await simulateDays({ site, seed: 0, events, firstDay: 3, days: 5, isOwnerLiteral: true });
   assert.deepEqual(await withSiteTimeZone(() => formatMisses(judgeAdvice(seen))), []);
   assert.deepEqual(
     seen.typedCommands.flatMap(({ text }) => (isView(text) ? [] : text.replace(/-2026\S+$/, ''))),
