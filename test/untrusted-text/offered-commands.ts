@@ -26,9 +26,10 @@ function listJsonCommands(value: unknown): readonly string[] {
   );
 }
 
+/** The page of a log file shows that file as it is, and offers nothing. */
 function listHtmlCommands(html: string): readonly string[] {
   const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'" };
-  return [...html.matchAll(/<(?:pre|code class="command)[^>]*>([^<]*)/g)].map(([, command = '']) =>
+  return [...html.matchAll(/<(?:pre(?! class="log")|code class="command)[^>]*>([^<]*)/g)].map(([, command = '']) =>
     command.replaceAll(/&(#?\w+);/g, (entity, name: string) => entities[name] ?? entity),
   );
 }
