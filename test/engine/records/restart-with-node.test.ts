@@ -10,6 +10,6 @@ test("a guest that gets its due restart from its node's reboot has no open probl
   assert.match(site.program.log, /patching its node gives it the restart that is due/);
   assert.deepEqual(
     site.messages.map(({ kind }) => kind),
-    ['finished'],
+    ['reboot', 'finished'],
   );
 });
