@@ -20,7 +20,7 @@ export function describeMachineKind({ kind, title, name, node }: InventoryRow): 
   return node === undefined ? identifier : `${identifier} on ${node}`;
 }
 
-/** Runs and problems know a machine by its title. One that has since been renamed or removed gets no link. */
+/** Looks up the machine by title, so the title of a renamed or removed machine is rendered without a link. */
 export function renderTitleLink(title: string, { inventory, cache }: WebUiStoredData): SafeHtml {
   const row = cache('rows-by-title', '', () => new Map(inventory.known ? inventory.value.rows.map((one) => [one.title, one]) : [])).get(
     title,
