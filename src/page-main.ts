@@ -25,11 +25,6 @@ const idleTimeoutMs = 5 * 60_000;
  * their connection for about a second.
  */
 const maxLifetimeMs = 12 * 60 * 60_000;
-/**
- * The cgroup of proxroll.service exists only while the service is active, and checking for it is cheaper than asking systemd. The second
- * path is for cgroup v1.
- */
-const serviceCgroupPaths = ['', 'systemd/'].map((kind) => `/sys/fs/cgroup/${kind}system.slice/proxroll.service`);
 
 const stateFolder = '/var/lib/proxroll';
 /** The systemd unit copies `key.pem` and `cert.pem` into this folder. */
@@ -51,9 +46,15 @@ const requestHandler = createWebUiRequestHandler({
       evidence: error.message,
       advice: rich`run this on the node: ${cmd`proxroll web on`}`,
     })),
-  isServiceActive: () => Promise.resolve(serviceCgroupPaths.some((path) => existsSync(path))),
+  isServiceActive: () => Promise.resolve(isActive('proxroll.service')),
+  isSummaryBeingSaved: () => isActive('proxroll-page-status.service'),
 });
 const server = await startWebServer({ fd: listenFd }, { key, cert }, requestHandler, (error) => process.stderr.write(`${String(error)}\n`));
 await Promise.race([server.idle(idleTimeoutMs), clock.sleep(maxLifetimeMs)]);
 await server.close();
 process.exit();
+
+/** A service has a cgroup only while it is active, and checking for that is cheaper than asking systemd. The second path is for cgroup v1. */
+function isActive(service: string): boolean {
+  return ['', 'systemd/'].some((kind) => existsSync(`/sys/fs/cgroup/${kind}system.slice/${service}`));
+}

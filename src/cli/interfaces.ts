@@ -442,8 +442,11 @@ export interface CliActions extends SetupActions {
   devices(controller?: string): Promise<UnifiDeviceList>;
   /** Returns the cluster-wide hold that prevents the timer from starting a run at the time `atMs` (by default, now), if there is one. */
   readClusterHold(atMs?: number): Promise<ClusterHold | undefined>;
-  /** Lists the current and later holds of the cluster and its nodes. A node that does not answer within seconds is reported as unknown. */
-  holds(): Promise<readonly HoldStatus[]>;
+  /**
+   * Lists the current and later holds of the cluster and its nodes. A node that does not answer within seconds is reported as unknown.
+   * The inventory learns of any hold file that somebody has written or removed by hand.
+   */
+  holds(scope?: 'all-nodes' | 'own-node'): Promise<readonly HoldStatus[]>;
   /** Lists the other cluster members that this node sees as online. */
   listOtherNodes(): Promise<readonly { readonly name: string; readonly address: string }[]>;
   /** Lists every node and guest, without contacting another node. */

@@ -6,8 +6,8 @@ import type { WebAccount } from './auth/login.ts';
 import { getClusterVisibility } from './auth/permissions.ts';
 import type { WebUiRootOnlyData, WebUiActionResult, WebUiActionRequest } from './page-actions.ts';
 
-/** What proxroll changes itself shows at once. This limit is for other changes, such as a hold file that somebody has written by hand. */
-const maxFactsAgeMs = 5 * 60_000;
+/** A change on this node shows at once. This limit is for a hold file that somebody has written on another node. */
+const maxFactsAgeMs = 60_000;
 /** Nothing tells the web server that a node is back, or that a start has stopped waiting. */
 const maxUncertainFactsAgeMs = 15_000;
 /**
@@ -31,6 +31,8 @@ export interface RootHelperClient {
    * @param isUncertain - True if the data may change without a new version.
    */
   getFacts(ticket: string, from: string, version: string, isUncertain: boolean): Promise<WebUiRootOnlyData | undefined>;
+  /** Asks the root helper again, and waits briefly for its answer. */
+  rereadFacts(ticket: string, from: string, version: string): Promise<void>;
   /**
    * Asks whether scheduled runs may need an approved plan. Returns false if the systemd timer is off or starts runs without an approval,
    * and true otherwise, including when the root helper gives no answer.
@@ -138,6 +140,11 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       return rehearsal;
     },
     getFacts,
+    rereadFacts: async (ticket, from, version) => {
+      const current = reading?.version === version ? reading : undefined;
+      reading = current?.wait === undefined ? readFacts(ticket, from, version, current?.facts) : current;
+      await reading.wait;
+    },
     mayNeedApproval: async (ticket, from, schedule) => {
       const result = await sendAction({ ticket, from, wish: { wish: 'approval-needed', ...omitUndefined({ schedule }) } });
       return !('isApprovalNeeded' in result) || result.isApprovalNeeded;

@@ -76,6 +76,8 @@ export interface WebUiDependencies {
   /** Sends an action to the root helper, which checks the permissions again and performs it. */
   readonly sendAction: (request: WebUiActionRequest) => Promise<WebUiActionResult>;
   readonly isServiceActive: () => Promise<boolean>;
+  /** True while systemd has the summary of the schedules renewed, which it does after a change that no proxroll command has made. */
+  readonly isSummaryBeingSaved?: () => boolean;
   /** A line of text that is shown at the top of every page. */
   readonly banner?: string;
   /** Overrides the address of the Proxmox VE API. Only tests set this. */
@@ -101,6 +103,8 @@ const pollIntervalMs = 500;
 /** The live stream sends an event at least this often, because the browser treats a long silence as a lost connection. */
 const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
+const maxSummaryWaitMs = 4000;
+const summaryPollIntervalMs = 50;
 
 const notFound = markup`<h1>Page not found</h1><p><a href="/">Back to the overview</a></p>`;
 
@@ -111,7 +115,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)),
   );
   const root = createRootHelperClient(dependencies);
-  const serveDashboardStatus = createDashboardStatusRoute(dependencies, loadViewData);
+  const serveDashboardStatus = createDashboardStatusRoute(dependencies, loadSettledViewData);
   const readMachineHistory = createMachineHistoryReader(store);
   const serverStartedAtMs = clock.now();
   let latest: WebUiViewData | undefined;
@@ -137,7 +141,9 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (getClusterVisibility(account.permissions) === 'none')
       return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, account.name));
     if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, account);
-    const current = await loadViewData();
+    if (isReload(request) && getClusterVisibility(account.permissions) === 'full')
+      await root.rereadFacts(ticket, request.from, getFactsVersion(await loadSettledViewData()));
+    const current = await loadSettledViewData();
     if (method === 'POST' && path === '/wish') {
       const stored = await selectPlan(current.stored, findRequestedSchedule(request));
       return handleAction(request, createViewer(account, stored), ticket);
@@ -285,6 +291,12 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     }
   }
 
+  async function loadSettledViewData(): Promise<WebUiViewData> {
+    for (let waitedMs = 0; waitedMs < maxSummaryWaitMs && dependencies.isSummaryBeingSaved?.() === true; waitedMs += summaryPollIntervalMs)
+      await clock.sleep(summaryPollIntervalMs);
+    return loadViewData();
+  }
+
   /** Reads whatever has changed. The reads take turns, so that each reuses the result of the one before. */
   function loadViewData(): Promise<WebUiViewData> {
     const load = async (): Promise<WebUiViewData> => {
@@ -422,6 +434,11 @@ function getShownScope(action: WebUiAction['wish'], { planned, run }: WebUiStore
 /** Commands write a new summary. The service changes the approval and the last start when it starts, stops, or moves a run on. */
 function getFactsVersion({ stored: { summary, run }, isServiceActive }: WebUiViewData): string {
   return JSON.stringify([summary, isServiceActive, run?.state.run, run?.state.phase, run?.state.pauses.length]);
+}
+
+/** Browsers send this header when somebody reloads a page, but not when they follow a link or the page renews itself. */
+function isReload({ method, headers }: WebUiRequest): boolean {
+  return method === 'GET' && /^(max-age=0|no-cache)$/.test(headers['cache-control'] ?? '');
 }
 
 /** Returns the named schedule that the plan page, or one of its forms, is about. */

@@ -16,6 +16,7 @@ export class JoinedSite {
   isServiceActive = false;
   /** Only this moves the clock by which the web server ages its caches. */
   elapsedMs = 0;
+  #summary: 'due' | 'being-saved' | 'saved' = 'saved';
   /** Only one caller at a time may drive the simulated clock. */
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -47,6 +48,13 @@ export class JoinedSite {
         return answer;
       },
       isServiceActive: () => Promise.resolve(this.isServiceActive),
+      isSummaryBeingSaved: () => {
+        if (this.#summary === 'due') {
+          this.#summary = 'being-saved';
+          this.#queue = this.#queue.then(() => this.type('web summarize')).finally(() => (this.#summary = 'saved'));
+        }
+        return this.#summary !== 'saved';
+      },
     });
   }
 
@@ -64,6 +72,15 @@ export class JoinedSite {
 
   async read(url: string, name?: string): Promise<string> {
     return getPageText((await this.get(url, name)).body);
+  }
+
+  async reload(url: string): Promise<string> {
+    return getPageText((await this.#send('GET', url, { cookie: `PVEAuthCookie=${this.cookie()}`, 'cache-control': 'max-age=0' })).body);
+  }
+
+  /** Does what systemd does after a change in `/etc/proxroll` or to the timer. The summary is saved only after the next request has come. */
+  startSummaryService(): void {
+    this.#summary = 'due';
   }
 
   async readApi(): Promise<DashboardStatus> {

@@ -53,6 +53,46 @@ test('a hold from the terminal shows in words, is named before a start, is never
   assert.doesNotMatch(await site.read('/'), /The cluster is on hold/);
 });
 
+test('a hold file that was written or removed by hand shows at the next request, and so does a stopped timer', async () => {
+  const site = await createServer();
+  const node = site.program.world.node('pve1');
+  const change = async (act: () => unknown) => {
+    await site.read('/');
+    await site.program.clock.pass(1000);
+    act();
+    site.startSummaryService();
+  };
+  await change(() => node.files.set('/etc/proxroll/maintenance', 'stocktaking\n'));
+  assert.match(await site.read('/'), /The run of Mon 03:00 is on hold.*the cluster is on hold .*stocktaking/);
+  await change(() => node.files.delete('/etc/proxroll/maintenance'));
+  assert.equal((await site.readApi()).nextRunAt, '2026-03-02T03:00:00.000Z');
+  await change(() => node.files.set('/etc/proxroll/hold', 'new disk\n'));
+  assert.equal((await site.readApi()).rows?.find(({ name }) => name === 'pve1')?.reason, 'it is on hold');
+  await change(() => node.files.delete('/etc/proxroll/hold'));
+  assert.doesNotMatch(await site.read('/'), /on hold(?!\?)/);
+  await change(() => {
+    node.sickUnits.delete('proxroll.timer');
+    site.program.nextStartMs = undefined;
+  });
+  assert.match(await site.read('/', 'owner@pve'), /No run is scheduled/);
+});
+
+test('a hold file on another node shows after a reload, in status, and within a minute on an open page', async () => {
+  const site = await createCluster({});
+  const { files } = site.program.world.node('pve2');
+  await site.read('/');
+  files.set('/etc/proxroll/hold', 'new fan\n');
+  assert.match(await site.reload('/'), /1 machine needs attention .*pve2 is on hold .*new fan/);
+  files.delete('/etc/proxroll/hold');
+  site.elapsedMs += 60_000;
+  await site.read('/');
+  await site.waitForHelper();
+  assert.doesNotMatch(await site.read('/'), /on hold(?!\?)/);
+  files.set('/etc/proxroll/hold', 'new fan\n');
+  assert.match(await site.type('status'), /^6: 1 machine needs attention/);
+  assert.equal((await site.readApi()).machinesNeedingAttention, 1);
+});
+
 test('holds a schedule and a guest with a date and a reason, and refuses a date that has passed', async () => {
   const site = await createServer();
   assert.match((await site.press(wikiPage, 'hold-machine', { until: '2026-02-01' })) ?? '', /^409 .*choose a later day/);

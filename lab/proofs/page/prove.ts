@@ -18,6 +18,7 @@ import { createVerdict, type Verdict } from '../../verification/verdict.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../../cluster/simulated-cluster.ts';
 import { createPageVisitor } from './visitor.ts';
 import { installFakePvedaemon } from './fake-pvedaemon.ts';
+import { verifyOutsideChanges } from './outside-changes.ts';
 import { keepOverviewOpen } from './open-tab.ts';
 
 export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
@@ -53,7 +54,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   await startServiceFromTimer(cluster);
   const heldStart = await captureAsOperator(
     cluster,
-    'while systemctl -q is-active proxroll; do sleep 1; done; journalctl -u proxroll --no-pager --output=cat; echo "$(ls /var/lib/proxroll/runs | wc -l) runs"',
+    'while systemctl is-active proxroll | grep -qE "^active|ing$"; do sleep 1; done; journalctl --sync; journalctl -u proxroll --no-pager --output=cat; echo "$(ls /var/lib/proxroll/runs | wc -l) runs"',
   );
   const released = await anna.press('/', 'unhold');
   const tab = await keepOverviewOpen(getFirstNodeAddress(cluster), 'anna@pam');
@@ -81,6 +82,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   isOver = true;
   await watching;
   const gaps = answered.slice(1).map((atMs, index) => atMs - (answered[index] ?? atMs));
+  const outsideChanges = await verifyOutsideChanges(cluster);
   const { stdout: log } = await captureAsOperator(
     cluster,
     'journalctl -u proxroll -u proxroll-resume --no-pager --output=cat | grep -E " by | paused|resumed"',
@@ -90,7 +92,10 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
     'journalctl -b -u "proxroll-page*" --no-pager | tail -n 30; systemctl --failed --no-legend; proxroll web off',
   );
   const left = (
-    await captureAsOperator(cluster, 'find /var/lib/proxroll -group proxroll-page; systemctl is-active proxroll-page.socket')
+    await captureAsOperator(
+      cluster,
+      'find /var/lib/proxroll -group proxroll-page; systemctl is-active proxroll-page.socket proxroll-page-status.path | uniq',
+    )
   ).stdout.trim();
 
   const findMismatch = (text: string, wanted: RegExp) => (wanted.test(text) ? [] : [text]);
@@ -136,6 +141,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
     createVerdict('the page reconnected after its node rebooted, and shows the result', findMismatch(last, /Last run: \d+ nodes? patched/)),
     createVerdict('a tab that stayed open did so too', tabFaults),
     createVerdict("the run's page has apt's log", findMismatch(upgradeLog, /<pre class="log">[^]*Setting up/)),
+    ...outsideChanges,
     createVerdict('turning the page off leaves nothing listening', left === 'inactive' ? [] : [left]),
   ];
   printSection(

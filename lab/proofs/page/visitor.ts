@@ -7,18 +7,20 @@ import { stretchTimeoutMs } from '../../machine-load.ts';
 export interface PageVisitor {
   /** Returns the page's HTML, or `undefined` if the server does not answer. */
   open(path: string): Promise<string | undefined>;
+  /** Does the same as a browser's reload button. */
+  reload(path: string): Promise<string | undefined>;
   /** Waits for a button to appear, presses it once, and returns the page's response. */
   press(path: string, action: string, deadlineMs?: number, typed?: Readonly<Record<string, string>>): Promise<string>;
 }
 
 export function createPageVisitor(address: string, name: string): PageVisitor {
   const origin = `https://${address}:8016`;
-  const send = (path: string, body?: string): Promise<string | undefined> =>
+  const send = (path: string, body?: string, headers = {}): Promise<string | undefined> =>
     new Promise((resolve) => {
       const cookie = `PVEAuthCookie=${encodeURIComponent(createTicket(name, Date.now()))}`;
       const sent = request(`${origin}${path}`, {
         method: body === undefined ? 'GET' : 'POST',
-        headers: { cookie, origin },
+        headers: { cookie, origin, ...headers },
         rejectUnauthorized: false,
         agent: false,
         // An action starts a root process, which is slow on a busy machine.
@@ -35,6 +37,7 @@ export function createPageVisitor(address: string, name: string): PageVisitor {
     });
   return {
     open: (path) => send(path),
+    reload: (path) => send(path, undefined, { 'cache-control': 'max-age=0' }),
     press: async (path, action, deadlineMs = 60_000, typed = {}) => {
       const fields = await pollUntil(`the button ${action} at ${path}`, deadlineMs, async () => {
         const [, form = ''] = new RegExp(`<form id="do-${action}"[^>]*>([^]*?)</form>`).exec((await send(path)) ?? '') ?? [];

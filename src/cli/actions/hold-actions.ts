@@ -32,7 +32,8 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { tryRead } from '../../stages/pve/discovery/try-read.ts';
 import { changeScheduleHolds } from '../../model/holds-and-freezes/schedule-hold.ts';
 import { readScheduleHolds, saveScheduleHolds } from '../../engine/schedules/schedule-holds.ts';
-import { releaseHold } from '../../model/inventory/expiry.ts';
+import { applyHoldReadings, type HoldReading } from '../../model/inventory/machine-holds.ts';
+import { readInventory } from '../../engine/inventory/inventory-file.ts';
 
 export function createHoldActions(
   runtime: Runtime,
@@ -63,8 +64,14 @@ export function createHoldActions(
           .flatMap(({ title, schedules: names = [], skipReason }) => (skipReason === undefined ? { title, schedules: names } : []));
       }),
     readClusterHold: (atMs = clock.now()) => readClusterHold(localShell, { now: () => atMs }),
-    holds: async () => {
-      const holds = await readCurrentHolds(localShell, runtime);
+    holds: async (scope = 'all-nodes') => {
+      const { holds, askedNodes } = await readCurrentHolds(localShell, runtime, scope);
+      await recordHolds(
+        askedNodes.flatMap((node) => {
+          const file = holds.find((hold) => hold.node === node);
+          return file?.known === false ? [] : { node, hold: file && summarizeActiveHold([file], clock.now()) };
+        }),
+      );
       const rebooting = holds.every(({ known }) => known) ? [] : await listRebootingNodes();
       return holds.filter(({ known, node }) => known || !rebooting.some((name) => name === node));
     },
@@ -73,19 +80,18 @@ export function createHoldActions(
   async function changeHold(node: string | undefined, change: HoldRequest | 'release'): Promise<void> {
     const hostShell = await findMachine(node);
     await writeHold(hostShell, node === undefined ? clusterHoldPath : nodeHoldPath, change);
-    if (node !== undefined) await recordHold(hostShell);
+    if (node !== undefined) await recordHolds([await readHold(hostShell)]);
   }
 
-  /** The views take the holds of machines from the inventory, and must not wait for its next refresh. A node's hold covers its guests. */
-  async function recordHold(machine: HoldMachine): Promise<void> {
+  async function readHold(machine: HoldMachine): Promise<HoldReading> {
     const hold = summarizeActiveHold(await runQuery(machine, holdFilesQuery(machine.paths)), clock.now());
-    const node = machine.vmid === undefined ? machine.host.name : undefined;
-    const update = (row: InventoryRow): InventoryRow => {
-      if (node === undefined ? row.vmid !== machine.vmid : row.node !== node) return row;
-      if (row.hold !== undefined && row.hold.node !== node) return hold === undefined || node !== undefined ? row : { ...row, hold };
-      if (hold !== undefined) return { ...row, hold: { ...hold, ...omitUndefined({ node }) } };
-      return row.hold === undefined ? row : releaseHold(row);
-    };
+    return machine.vmid === undefined ? { node: machine.host.name, hold } : { vmid: machine.vmid, hold };
+  }
+
+  async function recordHolds(readings: readonly HoldReading[]): Promise<void> {
+    const update = (row: InventoryRow): InventoryRow => applyHoldReadings(row, readings);
+    const inventory = await readInventory(store);
+    if (!inventory.known || inventory.value.rows.every((row) => update(row) === row)) return;
     await ignoreDiskFullError(updateStoredInventory(runtime.ports, (stored) => ({ ...stored, rows: stored.rows.map(update) })));
   }
 

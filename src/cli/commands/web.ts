@@ -53,7 +53,12 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
   web
     .command('summarize', { hidden: true })
     .description('save the state of the schedules for dashboards (used by proxroll-page-status.service)')
-    .action(async () => saveWebUiSummary(session, await session.connectWithoutSecrets()));
+    .action(async () => {
+      const actions = await session.connectWithoutSecrets();
+      // Pages wait for this command, so it waits for no other node.
+      await actions.holds('own-node');
+      await saveWebUiSummary(session, actions);
+    });
   web
     .command('act', { hidden: true })
     .description('perform an action requested in the web UI (used by proxroll-page-act@.service)')

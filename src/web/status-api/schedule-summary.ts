@@ -1,6 +1,7 @@
 /**
  * Passes what only root can read to the status route, which never calls the root helper. While the web UI is on, each command that may
- * change these facts writes the file, and so does `proxroll-page-status.timer` every ten minutes.
+ * change these facts writes the file, and so does `proxroll-page-status.service`: after a change in `/etc/proxroll` or to the timer,
+ * and every ten minutes.
  */
 import { z } from 'zod';
 import { readJsonFile } from '../../engine/state-files/json-file.ts';

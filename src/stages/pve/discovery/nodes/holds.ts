@@ -4,7 +4,7 @@ import { holdFilesQuery } from '../../../../clients/linux/host.ts';
 import { readClusterMembers } from '../../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../../clients/core/query.ts';
 import { findCurrentOrPlannedHold, type HoldStatus } from '../../../../model/holds-and-freezes/holds-and-freezes.ts';
-import { knownValue, unknownValue, type QueryResult } from '../../../../model/query-result.ts';
+import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../../model/query-result.ts';
 import type { Host } from '../../../../ports/shell.ts';
 import { readClusterHoldFile } from '../../../../engine/turn-permission/cluster-hold.ts';
 import { isTransientError } from '../../../../engine/errors/transient-errors.ts';
@@ -14,13 +14,23 @@ import { startTimer } from '../../../../engine/waiting/background.ts';
 /** The timeout is short because `proxroll status` must not hang. */
 const holdTimeoutMs = 5000;
 
-/** Returns the cluster-wide hold, if any, and the nodes that are on hold or did not respond. Holds that begin later are included. */
-export async function readCurrentHolds(local: HostShell, runtime: Pick<Runtime, 'ports' | 'config'>): Promise<readonly HoldStatus[]> {
-  const hosts = await readOnlineMembers(local);
-  const nodeHolds = hosts.known ? hosts.value.map((host) => readNodeHold(host, runtime)) : [Promise.resolve(hosts)];
+export interface CurrentHolds {
+  /** The cluster-wide hold, if any, and the nodes that are on hold or did not respond. Holds that begin later are included. */
+  readonly holds: readonly HoldStatus[];
+  readonly askedNodes: readonly string[];
+}
+
+export async function readCurrentHolds(
+  local: HostShell,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
+  scope: 'all-nodes' | 'own-node',
+): Promise<CurrentHolds> {
+  const members = await readOnlineMembers(local);
+  const hosts = valueOrDefault(members, []).filter(({ own }) => own || scope === 'all-nodes');
+  const nodeHolds = members.known ? hosts.map((host) => readNodeHold(host, runtime)) : [Promise.resolve(members)];
   const clusterHold = readClusterHoldFile(local).then((file) => file && findCurrentOrPlannedHold([file], runtime.ports.clock.now()));
   const holds = await Promise.all([clusterHold, ...nodeHolds]);
-  return holds.flatMap((hold) => hold ?? []);
+  return { holds: holds.flatMap((hold) => hold ?? []), askedNodes: hosts.map(({ name }) => name) };
 }
 
 async function readOnlineMembers(local: HostShell): Promise<QueryResult<readonly Host[]>> {

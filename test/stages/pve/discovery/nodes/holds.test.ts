@@ -22,7 +22,7 @@ test('reports active holds with their text, skips expired ones, and marks a hung
   const shell = createSimShell(world, { ownNode: one });
   const ports = { shell, clock, random: world.random, store: new SimDisk(clock).open() };
   const runtime = { ports: ports as never, config: configSchema.parse({}) };
-  const holds = await clock.drive(readCurrentHolds({ shell, host: { name: one, own: true } }, runtime));
+  const { holds } = await clock.drive(readCurrentHolds({ shell, host: { name: one, own: true } }, runtime, 'all-nodes'));
   assert.deepEqual(
     holds.map((hold) => [hold.node, hold.known ? hold.text : hold.why]),
     [
