@@ -79,8 +79,13 @@ for (const [title, outputs, exitCode, calls] of [
   ['is up to date', [current], 0, [check, '-v']],
   ['is updated', [outdated, 'Update Complete!', current], 0, [check, install, check, '-v']],
   ['cannot check for updates', ['Error: Unable to update local repository.'], 75, [check]],
-  ['still has an update afterwards', [outdated, 'Error: a package could not be installed', outdated], 1, [check, install, check]],
-  ['fails in its installer', [outdated, 'Unable to complete update', current], 1, [check, install]],
+  [
+    'still has an update afterwards',
+    [outdated, 'Error: a package could not be installed', outdated],
+    1,
+    [check, install, check, 'updatechecker'],
+  ],
+  ['fails in its installer', [outdated, 'Unable to complete update', current], 1, [check, install, 'updatechecker']],
 ] as const)
   for (const ownCode of [0, 1])
     test(`pihole exits with ${exitCode} if Pi-hole ${title} and exits with ${ownCode}`, async () => {

@@ -75,8 +75,13 @@ function printInstalled(process: SimProcess): number {
     process.out(`version|.${script}|${getInstalledVersion(node, script)}`);
   if (node.applications['pihole']?.kind === 'pihole' || node.enabledServices.some((name) => name.startsWith('pihole-FTL'))) {
     const [installed, released] = [getInstalledVersion(node, 'pihole'), findRelease(node, 'pihole')];
+    const isAnswered = released !== undefined && node.applications['pihole']?.checkStatus === undefined;
     for (const part of ['CORE', 'FTL', 'WEB'])
-      process.out(`pihole|${part}_VERSION=v${installed}`, `pihole|GITHUB_${part}_VERSION=${released === undefined ? '' : `v${released}`}`);
+      process.out(
+        `pihole|${part}_VERSION=v${installed}`,
+        `pihole|${part}_BRANCH=${released === undefined ? 'development' : 'master'}`,
+        `pihole|GITHUB_${part}_VERSION=${isAnswered ? `v${released}` : 'null'}`,
+      );
   }
   for (const [project, composeVersion] of listProjects(node)) {
     const { isInPortainer = false, folder: own = `/opt/${project}` } = node.applications[project] ?? {};

@@ -8,6 +8,7 @@ const availability = object<Availability>({
   firstSeenAtMs: [optional(number), 'When that version was first seen.'],
   why: [optional(text), 'Why it is unknown.', { as: 'reason' }],
   failingSinceMs: [optional(number), 'Since when the check has failed, if a server is the cause.'],
+  waitingSinceMs: internalField,
   lastSeen: internalField,
 });
 

@@ -11,16 +11,23 @@ const timeMs = z.number().min(0).max(8.64e15);
 export const applicationKinds = ['community-script', 'compose', 'pihole', 'command'] as const;
 export type ApplicationKind = (typeof applicationKinds)[number];
 
+const newVersion = {
+  version: text,
+  firstSeenAtMs: timeMs,
+  /** When the first of the versions was seen that this one has replaced before any of them was tried. */
+  waitingSinceMs: timeMs.exactOptional(),
+};
+
 const availabilitySchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('current') }),
-  z.object({ state: z.literal('outdated'), version: text, firstSeenAtMs: timeMs }),
+  z.object({ state: z.literal('outdated'), ...newVersion }),
   z.object({
     state: z.literal('unknown'),
     why: text,
     /** It is set if the check has failed for a reason that may pass. */
     failingSinceMs: timeMs.exactOptional(),
     /** The new version that was known before that. */
-    lastSeen: z.object({ version: text, firstSeenAtMs: timeMs }).exactOptional(),
+    lastSeen: z.object(newVersion).exactOptional(),
   }),
 ]);
 export type Availability = Readonly<z.infer<typeof availabilitySchema>>;

@@ -11,6 +11,7 @@
 import { formatDays } from '../text/format.ts';
 import type { ApplicationRecord, ApplicationSetback } from './application-record.ts';
 import { isSameApplication, type Application, type ApplicationBlocker } from './application.ts';
+import { includesVersion } from './composite-version.ts';
 
 /** A person has started a `manual` run, and has also named the machine in a `named` one. */
 export type RunOccasion = 'scheduled' | 'manual' | 'named';
@@ -50,7 +51,8 @@ export function decideApplication(facts: ApplicationFacts): ApplicationDecision 
   if (occasion === 'named' && setback !== undefined && setback.kind !== 'refused') return { isDue: true, ...shown };
   const attempt = record?.lastAttempt;
   const isNewTarget = target !== undefined && target !== attempt?.target;
-  if (available.state === 'current' || (setback?.isHeld === true && !isNewTarget)) return { isDue: false, ...shown };
+  if (available.state === 'current' || (setback?.isHeld === true && includesVersion(target, attempt?.target)))
+    return { isDue: false, ...shown };
   const delay = explainDelay(facts);
   if (delay !== undefined) return { isDue: false, blocker: { kind: 'delayed', reason: delay }, ...shown };
   if (occasion !== 'scheduled' || isNewTarget) return { isDue: true, ...shown };
@@ -82,7 +84,10 @@ export const rollbackSetback: ApplicationSetback = {
 function explainDelay({ application, target, delayDays, otherMachines, occasion, nowMs }: ApplicationFacts): string | undefined {
   const { available } = application;
   if (available.state !== 'outdated') return undefined;
-  const leftMs = delayDays * dayMs - Math.abs(nowMs - available.firstSeenAtMs);
+  const { firstSeenAtMs, waitingSinceMs = firstSeenAtMs } = available;
+  const delayMs = delayDays * dayMs;
+  // An updater installs only the newest version, and that of a busy project may never get old enough.
+  const leftMs = Math.min(delayMs - Math.abs(nowMs - firstSeenAtMs), 2 * delayMs - Math.abs(nowMs - waitingSinceMs));
   if (leftMs > 0) return `application_delay_days makes it wait ${formatDays(Math.ceil(leftMs / dayMs) * dayMs)} more`;
   const isHarmed = ({ setback, lastAttempt, ...other }: ApplicationRecord): boolean =>
     isSameApplication(other, application) &&

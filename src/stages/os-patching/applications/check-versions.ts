@@ -1,19 +1,13 @@
 /** Learns whether an application has a newer version, without changing anything. The requests come from the machine itself. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueryList, tryQuery } from '../../../clients/core/query.ts';
+import { joinVersions } from '../../../model/applications/composite-version.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import type { ComposeContainer } from './clients/installed.ts';
 import { imageDigestsQuery, parseImageTag, type ImageDigest } from './clients/registry.ts';
 import { releaseChecksQuery, releaseQuery, type HttpStatus, type Release, type ReleaseCheck } from './clients/releases.ts';
-import {
-  formatImage,
-  formatPiholeVersions,
-  isFileOfScript,
-  joinVersions,
-  stripVersionPrefix,
-  type FoundApplication,
-} from './find-applications.ts';
+import { formatImage, formatPiholeVersions, isFileOfScript, stripVersionPrefix, type FoundApplication } from './find-applications.ts';
 
 /** `mayPass` distinguishes a check that has failed from an application that cannot say. */
 export type VersionAnswer =
@@ -63,9 +57,14 @@ function combineAnswers(answers: readonly VersionAnswer[]): VersionAnswer {
 
 function judgePihole(versions: ReadonlyMap<string, string>): VersionAnswer {
   const [installed, version] = [formatPiholeVersions(versions, ''), formatPiholeVersions(versions, 'GITHUB_')];
-  if (installed === undefined || version === undefined) return { state: 'unknown', why: "Pi-hole's own check names no release" };
-  const isOlder = (key: string): boolean => compareVersions(versions.get(key) ?? '', versions.get(`GITHUB_${key}`) ?? '') < 0;
-  return ['CORE_VERSION', 'FTL_VERSION', 'WEB_VERSION'].some(isOlder) ? { state: 'outdated', version } : current;
+  const parts = ['CORE', 'FTL', 'WEB'];
+  if (installed === undefined || parts.some((part) => versions.get(`${part}_BRANCH`) !== 'master'))
+    return { state: 'unknown', why: "Pi-hole's own check names no release" };
+  if (versions.has('IS_STALE')) return { state: 'unknown', why: "Pi-hole's own check has not run for three days" };
+  if (version === undefined) return describeFailedCheck('GitHub has not answered Pi-hole');
+  const isOlder = (part: string): boolean =>
+    compareVersions(versions.get(`${part}_VERSION`) ?? '', versions.get(`GITHUB_${part}_VERSION`) ?? '') < 0;
+  return parts.some(isOlder) ? { state: 'outdated', version } : current;
 }
 
 async function readDigests(hostShell: HostShell, containers: readonly ComposeContainer[]): Promise<ReadonlyMap<string, ImageDigest>> {

@@ -1,9 +1,9 @@
 /** Names the applications of a machine and their installed versions. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
+import { joinVersions } from '../../../model/applications/composite-version.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
-import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { installedApplicationsQuery, type ComposeContainer, type InstalledApplications } from './clients/installed.ts';
 
 export type FoundApplication = {
@@ -23,7 +23,6 @@ export async function listApplications(hostShell: HostShell): Promise<QueryResul
 }
 
 const maxProjects = 100;
-const maxVersionLength = 200;
 
 export function describeInstalled({ script, pihole, containers }: InstalledApplications): readonly FoundApplication[] {
   const scripted = script && describeScript(script);
@@ -45,10 +44,6 @@ export function describeInstalled({ script, pihole, containers }: InstalledAppli
 
 export function stripVersionPrefix(version: string): string {
   return version.replace(/^v(?=\d)/i, '');
-}
-
-export function joinVersions(versions: readonly string[]): string | undefined {
-  return versions.length === 0 ? undefined : toSingleLine([...new Set(versions)].sort().join(', '), maxVersionLength);
 }
 
 /** A version file may be named differently from its script, and the script's tools have version files too. */

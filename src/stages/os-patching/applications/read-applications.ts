@@ -65,8 +65,12 @@ export async function readApplications(machine: MachineToPatch, context: Applica
   };
   const assessed = found.map((one) => {
     const [known, answer] = [findPrevious(one), answers[stale.indexOf(one)]];
+    const wasWaiting = (version: string): boolean =>
+      known?.isManaged === true && known.installed === one.installed && findRecord(one)?.lastAttempt?.target !== version;
     const { available, checkedAtMs } =
-      answer === undefined && known !== undefined ? known : { available: addDates(answer, known?.available, nowMs), checkedAtMs: nowMs };
+      answer === undefined && known !== undefined
+        ? known
+        : { available: addDates(answer, known?.available, wasWaiting, nowMs), checkedAtMs: nowMs };
     const identity = { kind: one.kind, name: one.name, ...omitUndefined({ installed: one.installed }) };
     const aim = omitUndefined({
       target: available.state === 'outdated' ? available.version : undefined,
@@ -86,13 +90,26 @@ export async function readApplications(machine: MachineToPatch, context: Applica
 }
 
 /** A check that fails for a day does not restart the wait for a version. */
-function addDates(answer: VersionAnswer | undefined, before: Availability | undefined, nowMs: number): Availability {
+function addDates(
+  answer: VersionAnswer | undefined,
+  before: Availability | undefined,
+  wasWaiting: (version: string) => boolean,
+  nowMs: number,
+): Availability {
   if (answer === undefined || answer.state === 'current') return { state: 'current' };
   const seen = before?.state === 'unknown' ? before.lastSeen : before?.state === 'outdated' ? before : undefined;
-  if (answer.state === 'outdated')
-    return { ...answer, firstSeenAtMs: seen?.version === answer.version ? Math.min(seen.firstSeenAtMs, nowMs) : nowMs };
+  const lastSeen = seen && {
+    version: seen.version,
+    firstSeenAtMs: Math.min(seen.firstSeenAtMs, nowMs),
+    ...omitUndefined({ waitingSinceMs: seen.waitingSinceMs }),
+  };
+  if (answer.state === 'outdated') {
+    if (lastSeen?.version === answer.version) return { ...answer, ...lastSeen };
+    const waitingSinceMs = lastSeen && wasWaiting(lastSeen.version) ? (lastSeen.waitingSinceMs ?? lastSeen.firstSeenAtMs) : undefined;
+    return { ...answer, firstSeenAtMs: nowMs, ...omitUndefined({ waitingSinceMs }) };
+  }
   const { mayPass, ...unknown } = answer;
   if (mayPass !== true) return unknown;
   const failingSinceMs = (before?.state === 'unknown' ? before.failingSinceMs : undefined) ?? nowMs;
-  return { ...unknown, failingSinceMs, ...(seen && { lastSeen: { version: seen.version, firstSeenAtMs: seen.firstSeenAtMs } }) };
+  return { ...unknown, failingSinceMs, ...omitUndefined({ lastSeen }) };
 }

@@ -26,7 +26,10 @@ export const installedApplicationsScript = String.raw`if grep -qs -e community-s
     [ "$(grep -c '' "$file")" != 1 ] || grep -Ex "$pattern" "$file" | sed "s,^,version|$(basename "$file" .pending)|,"
   done
 fi
-if [ -d /etc/.pihole ]; then echo pihole; grep -s '_VERSION=' /etc/pihole/versions | sed 's/^/pihole|/'; fi
+if [ -d /etc/.pihole ]; then
+  echo pihole; grep -s -e '_VERSION=' -e '_BRANCH=' /etc/pihole/versions | sed 's/^/pihole|/'
+  [ -z "$(find /etc/pihole/versions -mtime +2 2>/dev/null)" ] || echo 'pihole|IS_STALE=true'
+fi
 if command -v docker >/dev/null && [ -S /var/run/docker.sock ]; then
   if ! ids=$(timeout 20 docker ps --quiet --filter label=com.docker.compose.oneoff=False 2>/dev/null); then echo docker-silent
   elif [ -n "$ids" ]; then
@@ -56,7 +59,7 @@ export interface ComposeContainer {
 export interface InstalledApplications {
   /** `url` is empty if `/usr/bin/update` has an unknown form. The keys of `versions` are the names of the version files. */
   readonly script?: { readonly url: string; readonly versions: ReadonlyMap<string, string> };
-  /** The contents of Pi-hole's `versions` file. */
+  /** The contents of Pi-hole's `versions` file, and `IS_STALE` if its daily check has stopped writing it. */
   readonly pihole?: ReadonlyMap<string, string>;
   readonly containers: readonly ComposeContainer[];
   readonly isDockerSilent: boolean;
