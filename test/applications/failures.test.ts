@@ -121,3 +121,25 @@ test('patches the other guests after the applications of the first two have fail
   await site.morning(5);
   assert.deepEqual([site.getVersion(102, 'wiki'), await site.listProblems()], ['1.1', ['failure', 'failure']]);
 });
+
+test("does not repeat the owner's own command after it has left a container crashing", async () => {
+  const guest = container('apps', { containers: ['shop'], updateCommand: { exitCode: 1, breaks: ['shop'] } }, bindMount);
+  const site = await installSite({ 100: guest }, { update: '/root/update' });
+  await site.morning(5);
+  Object.assign(site.getSystem(100), { containers: ['shop'], crashingContainers: [] });
+  await site.morning(13);
+  assert.deepEqual([site.commands.length, (await site.listProblems()).includes('failure')], [1, true]);
+});
+
+test("keeps the owner's own command out after a rollback until the owner lifts that, and installs the packages", async () => {
+  const guest = container('notes', { services: ['notes.service'], updateCommand: { breaks: ['notes.service'] } });
+  const site = await installSite({ 100: guest }, { update: '/root/update' });
+  const system = site.getSystem(100);
+  site.repositories.publish([system], { name: 'media-server', to: '2.0-1', origin: 'apt.example.org:stable' });
+  await site.morning(13);
+  assert.deepEqual([site.commands.length, system.apt.pending, await site.listProblems()], [1, [], ['failure']]);
+  system.updateCommand = {};
+  await site.show('reject --lift --machine 100');
+  await site.morning(14);
+  assert.deepEqual([site.commands.length, await site.listProblems()], [2, []]);
+});

@@ -116,3 +116,42 @@ test('rehearses the update of an application whose delay has passed', async () =
   assert.match(out.replaceAll(/\s+/g, ' '), /application sonarr/);
   assert.equal(exit, 0);
 });
+
+test('installs the newest version after twice the delay if each is replaced before it is old enough', async () => {
+  const site = await installSite({ 100: scripted('sonarr', { released: '1.1' }) }, { application_delay_days: 2 });
+  const installed: string[] = [];
+  for (const day of [5, 6, 7, 8, 9, 10]) {
+    await site.waitUntil(day, '04:00');
+    installed.push(site.getVersion(100, 'sonarr'));
+    site.release(100, 'sonarr', { released: `1.${day}` });
+  }
+  assert.deepEqual(installed, ['1.0', '1.0', '1.0', '1.0', '1.8', '1.8']);
+});
+
+test("does not count the owner's own command as an update if it exits with 0 and leaves the software as it is", async () => {
+  const guest = container('notes', { updateCommand: { updatedBy: 'another' } });
+  const site = await installSite({ 100: guest }, { update: '/root/update' });
+  await site.morning(5);
+  assert.deepEqual([site.commands.length, site.listMails().filter((mail) => !mail.includes('will be patched'))], [1, []]);
+  assert.match(await site.show('history 100'), /No stored run has patched/);
+  assert.match(await site.show('status --verbose'), /done, update command \(\S+\) changed nothing/);
+});
+
+test("says in a run's line what each updater has done", async () => {
+  const refusal = { exitCode: 75, prints: ['summary:', 'no space for the image'] };
+  const applications = { notes: { released: '1.1' }, photos: { released: '2.0', update: refusal } };
+  const site = await installSite({ 100: container('apps', { containers: ['notes-app-1', 'photos-app-1'], applications }) });
+  await site.morning(5);
+  assert.match(
+    await site.show('status --verbose'),
+    /done, application notes [^,]*\(1\.1\), application photos not updated \(no space for the image\)/,
+  );
+});
+
+test('keeps the delay of Pi-hole while GitHub does not answer its check', async () => {
+  const inside = { services: ['pihole-FTL.service'], applications: { pihole: { released: '1.1', checkStatus: 403 } } };
+  const site = await installSite({ 100: container('dns', inside) }, { application_delay_days: 3 });
+  await site.morning(5);
+  assert.deepEqual(site.commands, []);
+  assert.match(await site.show('updates 100'), /GitHub has not answered Pi-hole/);
+});

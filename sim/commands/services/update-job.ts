@@ -25,7 +25,7 @@ function findRunningJob({ processes }: SimNode): string | undefined {
 }
 
 function startUpdateJob({ world, node, argv, stdin: code }: SimProcess): number {
-  const [, , , , job = '', timeoutS = '', , aptPreferences = '', script = ''] = argv;
+  const [, , , , job = '', timeoutS = '', , aptPreferences = '', script = '', checksumScript = ''] = argv;
   if (node.files.has(`${job}/log`) || findRunningJob(node) !== undefined) return 0;
   const command = describeCommand(job, code, script);
   world.log.recordCommand({ action: 'update-command', machine: node.name });
@@ -36,7 +36,8 @@ function startUpdateJob({ world, node, argv, stdin: code }: SimProcess): number 
   const own = node.applications[application]?.update ?? (updatedBy === command ? node.updateCommand : {});
   const behaviour = hasNewRelease(node, application) === false ? { forMs: 5000, unchanged: true } : own;
   const timeoutMs = Number(timeoutS) * 1000 * (behaviour.isIdle === true ? 1 : maxDeadlineFactor);
-  void superviseCommand(process, { ...behaviour, application }, timeoutMs, aptPreferences);
+  const hasSameSoftware = checksumScript !== '' && updatedBy !== command;
+  void superviseCommand(process, { ...behaviour, application, hasSameSoftware }, timeoutMs, aptPreferences);
   return 0;
 }
 
@@ -52,7 +53,7 @@ function describeCommand(job: string, code: string, script: string): string {
 /** If the machine goes down meanwhile, the job leaves no result. */
 async function superviseCommand(
   process: SimProcess,
-  behaviour: UpdateCommandSpec & { readonly application: string },
+  behaviour: UpdateCommandSpec & { readonly application: string; readonly hasSameSoftware: boolean },
   timeoutMs: number,
   aptPreferences: string,
 ): Promise<void> {
@@ -74,7 +75,8 @@ async function superviseCommand(
     const installed = packages.map(({ name, to }) => ({ name, to }));
     world.log.record({ type: 'update-command.upgraded', machine: node.name, installed, readsPins });
   }
-  node.files.set(`${job}/result`, forMs > timeoutMs ? 'timed-out' : `exited ${exitCode}`);
+  const same = behaviour.hasSameSoftware ? ' same' : '';
+  node.files.set(`${job}/result`, forMs > timeoutMs ? 'timed-out' : `exited ${exitCode}${same}`);
   if (updatedBy !== undefined && exitCode === 0 && forMs <= timeoutMs) node.files.set(updatedApplicationFile, '');
   if (exitCode === 0 && forMs <= timeoutMs && hasNewRelease(node, behaviour.application) === true)
     installRelease(node, behaviour.application);

@@ -99,11 +99,13 @@ export const machineSettingKeys = {
     .min(0)
     .max(90)
     .optional()
-    .describe('How many days a new version of an application waits after it was first seen. System packages do not wait.'),
+    .describe(
+      'How many days a new version of an application waits after it was first seen. If newer ones keep replacing it, the newest goes in after twice that. System packages do not wait.',
+    ),
   update: updateCommandSchema
     .optional()
     .describe(
-      'A shell command that updates the application, such as `pihole -up`, or `recipe:NAME`. It replaces `applications: update`, and runs weekly as root inside the machine, before any restart. Exit code 0 means updated, and 75 means not now. `upgrade: security` does not limit it.',
+      'A shell command that updates the application, such as `pihole -up`, or `recipe:NAME`. It replaces `applications: update`, and runs weekly as root inside the machine, before any restart. Exit code 0 means success, and 75 means not now. `upgrade: security` does not limit it.',
     ),
   hold_paths: holdPathsSchema
     .optional()

@@ -32,7 +32,9 @@ export function updateApplications(record: MachineRecord, state: RunState): Mach
       return { ...tried, setback: { ...setback, versions, attempts } };
     };
     if (blamed.includes(outcome)) {
-      const hadOutage = isUndone || outcome.stoppedServices !== undefined || (lastTurn.result === 'damaged' && kind !== 'command');
+      // The owner's own command has no next version that would end its wait, so a turn that is merely unverified does not hold it.
+      const isDamaged = kind !== 'command' && lastTurn.result === 'damaged';
+      const hadOutage = isUndone || outcome.stoppedServices !== undefined || isDamaged;
       const failed = { kind: 'failed', reason: result === 'failed' ? reason : 'its machine did not work afterwards' } as const;
       // After a rollback, the owner's own command waits as a rejected version, and is due as soon as that has ended.
       if (isUndone && kind === 'command') return { ...withSetback({ ...failed, isHeld: false }), lastAttempt: undefined };

@@ -2,15 +2,15 @@
 import { findDamagingTurn, type MachineRecord } from '../../model/records/machine-record.ts';
 
 export type UpdateCommandEnd =
-  | { readonly kind: 'exited'; readonly exitCode: number; readonly output?: readonly string[] }
+  | { readonly kind: 'exited'; readonly exitCode: number; readonly output?: readonly string[]; readonly hasSameSoftware?: true }
   | { readonly kind: 'timed-out' }
   /** The command was started but left no result, for example because the machine lost power. */
   | { readonly kind: 'interrupted' };
 
 export type UpdateCommandVerdict =
-  /** The command reported no error. That does not prove that it updated anything. */
+  /** The command reported no error, and nothing shows that the software is as it was. */
   | { readonly kind: 'ran' }
-  /** The command succeeded, and says that there was nothing to update. */
+  /** The command succeeded, and has changed no software or says so. */
   | { readonly kind: 'unchanged' }
   /** The command says that it changed nothing, or could not be started, so there is nothing to roll back. */
   | { readonly kind: 'declined'; readonly why: string }
@@ -51,7 +51,7 @@ export function judgeUpdateCommand(end: UpdateCommandEnd, command = ''): UpdateC
   if (end.kind === 'timed-out')
     return { kind: 'failed', why: 'it made no progress within its time limit (deadlines.update) and was stopped' };
   if (end.kind === 'interrupted') return { kind: 'failed', why: 'it was interrupted, for example by a restart or a full disk' };
-  if (end.exitCode === 0) return { kind: end.output?.at(-1) === unchangedLine ? 'unchanged' : 'ran' };
+  if (end.exitCode === 0) return { kind: isUnchanged(end) ? 'unchanged' : 'ran' };
   const refusal = hasFailedToStart(command, end.exitCode, end.output ?? [])
     ? 'its program is missing or not executable'
     : refusalsByExitCode.get(end.exitCode);
@@ -60,9 +60,13 @@ export function judgeUpdateCommand(end: UpdateCommandEnd, command = ''): UpdateC
   return { kind: end.output?.at(-1) === partialLine ? 'partial' : 'declined', why: `${exit}: ${refusal}` };
 }
 
-/** A command that fails can also end with the line that says so. */
+function isUnchanged(end: UpdateCommandEnd): boolean {
+  return end.kind === 'exited' && (end.hasSameSoftware === true || end.output?.at(-1) === unchangedLine);
+}
+
+/** A command that fails may have changed nothing too. */
 export function hasChangedNothing({ kind }: UpdateCommandVerdict, end: UpdateCommandEnd): boolean {
-  return kind === 'declined' || (end.kind === 'exited' && end.output?.at(-1) === unchangedLine);
+  return kind === 'declined' || isUnchanged(end);
 }
 
 /** Returns true if the command's failure is already an open problem, and the machine has been seen to work since. */

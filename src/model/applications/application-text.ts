@@ -1,4 +1,5 @@
 /** The words for an application that the terminal, the web UI and the notifications share. */
+import type { PlannedUpdateCommand } from '../plan/step.ts';
 import type { ApplicationOutcome } from './application-record.ts';
 import type { Application, ApplicationBlocker, ApplicationKind } from './application.ts';
 
@@ -39,6 +40,25 @@ export function describeApplicationState({ blocker, isManaged, available }: Appl
 export function formatApplicationChange({ name, from, to }: { name: string; from?: string | undefined; to?: string | undefined }): string {
   if (to === undefined || to === from) return from === undefined ? name : `${name} ${from}`;
   return `${name} ${from ?? 'unknown'} -> ${to}`;
+}
+
+/** Returns one phrase for each updater of a turn. */
+export function describePlannedUpdaters(command: PlannedUpdateCommand | undefined): readonly string[] {
+  if (command === undefined) return [];
+  if (command.applications === undefined) return [`update command (${command.summary})`];
+  return command.applications.map(
+    ({ name, installed: from, target: to }) =>
+      `application ${formatApplicationChange({ name, from, to })}${to === undefined ? ' (if it has a new version)' : ''}`,
+  );
+}
+
+/** Returns what has come of one of those phrases. */
+export function describeEndedUpdater(outcome: ApplicationOutcome, ownCommand: string = applicationKindLabels.command): string {
+  const { kind, name, result, installed: from, installedAfter: to, why } = outcome;
+  if (kind === 'command')
+    return `${ownCommand}${{ updated: '', unchanged: ' changed nothing', refused: ' declined', failed: ' failed' }[result]}`;
+  if (result === 'updated') return `application ${formatApplicationChange({ name, from, to })}`;
+  return `application ${name} ${result === 'unchanged' ? 'unchanged' : `not updated (${why})`}`;
 }
 
 export function describeApplicationOutcome({ kind, name: own, result, installed, installedAfter, why }: ApplicationOutcome): string {

@@ -7,7 +7,8 @@
  * A set that a person has taken back is not searched, because the verification may be blind to its damage. Each member waits for its own
  * new version, or for that person.
  *
- * The guest's `update` command is a member like a package, with its hash as the version.
+ * The guest's `update` command is a member like a package, with its hash as the version. It is the last of a set to be tried, because each
+ * attempt may cost an outage, and once the rest has passed it waits for a person.
  */
 import type { PlannedUpdateCommand } from '../plan/step.ts';
 import { isSecurityUpdate, stripArchitecture, type PackageChange } from '../packages/package-set.ts';
@@ -19,7 +20,7 @@ export const updateCommandName = 'update-command';
 /** An automatic rejection without this author may blame packages for the damage of a command, or for damage that outlasted the rollback. */
 export const automaticRejectionAuthor = 'proxroll';
 
-/** Nothing shows when a command has a new version to install. The margin lets a weekly schedule try it in its next run. */
+/** A command that upgrades the whole system is the only source of its fixes, so it is retried. The margin suits a weekly schedule. */
 const commandRetryAfterMs = 6.5 * 86_400_000;
 
 /** A member that has been replaced may have been the culprit, so the rest of its set gets another attempt this long after the rollback. */
@@ -71,21 +72,23 @@ export function omitInstalledRejections(
  *
  * @param rejections - The guest's automatic rejections.
  * @param offered - What the guest would get without them, including its command.
+ * @param isCommandOnly - The guest has `upgrade: command`.
  */
 export function listRetryChoices(
   rejections: readonly Rejection[],
   offered: readonly PackageChange[],
   nowMs: number,
+  isCommandOnly = false,
 ): readonly RetryChoice[] {
   const takenBack = rejections.filter(
     (member) => wasRequested(member) && (findRejectedUpdate(member, offered) !== undefined || isSuperseded(member, offered)),
   );
-  const searched = rejections.filter((member) => !wasRequested(member));
+  const searched = rejections.filter((member) => !wasRequested(member) && !(isCommandOnly && isCommandDueForRetry(member, nowMs)));
   return listSearchChoices(searched, offered, nowMs).map((choice) => ({ ...choice, withheld: [...takenBack, ...choice.withheld] }));
 }
 
 function listSearchChoices(rejections: readonly Rejection[], offered: readonly PackageChange[], nowMs: number): readonly RetryChoice[] {
-  const current = groupFailedSets(rejections).filter((set) => isOnOffer(set, offered) && !isCommandDueForRetry(set, nowMs));
+  const current = groupFailedSets(rejections).filter((set) => isOnOffer(set, offered));
   // A smaller set explains the failure of one that contains it.
   const sets = current.filter((set) => !current.some((other) => other.length < set.length && containsSet(set, other)));
   const superseded = rejections.filter((rejection) => isSuperseded(rejection, offered));
@@ -93,8 +96,8 @@ function listSearchChoices(rejections: readonly Rejection[], offered: readonly P
   const choices = [0, 1, 2].map((rank) => {
     const parts = sets.map((set) => ({ set, fixes: listFixTrials(set, [...sets, ...outdated], offered, nowMs)[rank] }));
     const withheld = parts.flatMap(({ set, fixes }) =>
-      // Once no fix is left to try, the command runs without the remaining packages.
-      set.filter((member) => (fixes === undefined ? set.length === 1 || !isCommand(member) : !fixes.includes(member))),
+      // Once no fix is left to try, the remaining packages go in without the command.
+      set.filter((member) => (fixes === undefined ? isCommand(member) || !set.some(isCommand) : !fixes.includes(member))),
     );
     return { withheld: [...withheld, ...superseded], fixes: parts.flatMap(({ fixes = [] }) => fixes) };
   });
@@ -109,7 +112,7 @@ function listSearchChoices(rejections: readonly Rejection[], offered: readonly P
   const newer = members
     .filter((member) => superseded.includes(member) && unchanged.every((other) => other.package !== member.package))
     .flatMap((member) => offered.flatMap(({ name, to }) => (stripArchitecture(name) === member.package ? { ...member, version: to } : [])));
-  const waiting = rest.filter((member) => !isCommand(member) && Math.abs(nowMs - member.atMs) < remainderRetryAfterMs);
+  const waiting = rest.filter((member) => isCommand(member) || Math.abs(nowMs - member.atMs) < remainderRetryAfterMs);
   const base = choices[0]?.withheld ?? [];
   const trials = [
     { withheld: [...base, ...rest, ...newer], fixes },
@@ -219,6 +222,6 @@ function isInstallationDueForRetry({ installFailure, atMs }: Rejection, nowMs: n
 }
 
 /** A rejection from the future was made while the clock was wrong. */
-function isCommandDueForRetry(set: FailedSet, nowMs: number): boolean {
-  return set.every((member) => isCommand(member) && Math.abs(nowMs - member.atMs) >= commandRetryAfterMs);
+function isCommandDueForRetry(member: Rejection, nowMs: number): boolean {
+  return isCommand(member) && Math.abs(nowMs - member.atMs) >= commandRetryAfterMs;
 }

@@ -1,4 +1,6 @@
 /** Formats the short report of a run: the sentences of its mail, and one line for each machine. */
+import { listApplicationOutcomes } from '../../engine/turns/remaining-work.ts';
+import { describeEndedUpdater } from '../../model/applications/application-text.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { summarizeCveResults } from '../../model/cves/run-results.ts';
 import type { Paragraph } from '../../model/notifications/paragraph.ts';
@@ -66,13 +68,15 @@ function formatMachineTable({ nodes }: RunReport, state: RunState, width: number
 }
 
 /** The result of a patched machine gives the reason for its restart too, which would take several lines. */
-function summarizeChanges({ machine: title, stage, outcome, packages, result }: NodeReport, { plan, nodesDone }: RunState): string {
+function summarizeChanges({ machine: title, stage, outcome, packages, result }: NodeReport, state: RunState): string {
   if (stage === undefined || outcome !== 'done' || packages.length === 0) return result.what;
+  const { plan, nodesDone } = state;
+  const updaters = listApplicationOutcomes(title, state).map((one) => describeEndedUpdater(one));
   const steps = plan?.machines?.find((machine) => machine.machine === title)?.steps ?? [];
   const security = packages.filter((change) => change.security).length;
   return [
     `${pluralize(packages.length, 'package')}${security === 0 ? '' : ` (${security} security)`}`,
-    ...(steps.some((step) => hasStepRole(step, 'update-command')) ? ['update command'] : []),
+    ...(updaters.length === 0 && steps.some((step) => hasStepRole(step, 'update-command')) ? ['update command'] : updaters),
     ...(nodesDone.some((turn) => turn.machine === title && turn.rebooted) ? ['restarted'] : []),
   ].join(', ');
 }

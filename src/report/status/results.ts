@@ -1,6 +1,9 @@
 /**
  * Describes the result of a machine and of a whole run. Status, report, history, notifications and the live view all share this wording.
  */
+import { listApplicationOutcomes } from '../../engine/turns/remaining-work.ts';
+import { describeEndedUpdater, describePlannedUpdaters } from '../../model/applications/application-text.ts';
+import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import { pluralize, formatDuration, formatList, formatShortList } from '../../model/text/format.ts';
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
@@ -126,8 +129,9 @@ export function formatRemainingMachineWork(remaining: readonly RichText[]): Rich
 /** Returns `12 packages, rebooted` for a node, the expiry date for a certificate, and the planned changes for any other machine. */
 function describeAppliedChanges(
   { machine: title, stage, packages, rebooted, restartedCephDaemons = 0, failedReplicationJobs: jobs }: Omit<MachinePatchOutcome, 'atMs'>,
-  { steps, plan }: RunState,
+  state: RunState,
 ): string {
+  const { steps, plan } = state;
   const issued = steps.get(`${stage ?? ''}/${title}/${'issue' satisfies StepName}`);
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
   const machine = plan?.machines?.find((nodePlan) => nodePlan.machine === title);
@@ -136,7 +140,13 @@ function describeAppliedChanges(
   if (machine !== undefined) {
     // A planned restart leaves the journal's steps if the configuration has forbidden it since.
     const dropped = machine.steps.find(({ id, kind }) => hasStepRole({ kind }, 'restart') && !steps.has(id) && !rebooted);
-    const done = machine.plannedWork.filter((work) => dropped === undefined || work !== `restart (${dropped.why})`);
+    const [updaters, outcomes] = [describePlannedUpdaters(findPlannedUpdateCommand(machine)), listApplicationOutcomes(title, state)];
+    const done = machine.plannedWork
+      .filter((work) => dropped === undefined || work !== `restart (${dropped.why})`)
+      .map((work) => {
+        const outcome = outcomes[updaters.indexOf(work)];
+        return outcome === undefined ? work : describeEndedUpdater(outcome, work);
+      });
     return [...done, ...(lateRestart === undefined ? [] : [`restart (${lateRestart.why})`])].join(', ') || 'not restarted';
   }
   if (restartedCephDaemons > 0) return `${pluralize(packages, 'package')}, ${pluralize(restartedCephDaemons, 'Ceph daemon')} restarted`;

@@ -52,10 +52,10 @@ test('installs a fix that dpkg could not configure if the rest turns out to brea
 });
 
 for (const exitCode of [0, 1])
-  test(`leaves out a recipe for a week after it has broken its guest with exit code ${exitCode}`, async () => {
+  test(`leaves out a command until its owner acts after it has broken its guest with exit code ${exitCode}`, async () => {
     const site = await FailingSite.create([{ pending: [fix], updateCommand: { breaks, exitCode } }], withRecipe);
     assert.deepEqual(await site.passNights(7), ['110 libexpat1, 110 update-app, 110 roll-back', '110 libexpat1', '', '', '', '', '']);
-    assert.deepEqual(await site.passNights(2), ['110 update-app, 110 roll-back', '']);
+    assert.deepEqual(await site.passNights(2), ['', '']);
     assert.deepEqual(site.listRejections(), ['110 update-command']);
     site.getSystem(110).updateCommand = {};
     await site.print('reject', '--lift', '--machine', '110');
@@ -64,7 +64,7 @@ for (const exitCode of [0, 1])
 
 test('goes on with a recipe that was rolled back together with a bad package', async () => {
   const site = await FailingSite.create([{ pending: [app, fix] }], withRecipe, ['app=4']);
-  assert.deepEqual((await site.passNights(3)).slice(1), ['110 libexpat1', '110 update-app']);
+  assert.deepEqual((await site.passNights(4)).slice(1), ['110 libexpat1', '110 app, 110 roll-back', '110 update-app']);
   assert.deepEqual(site.listRejections(), ['110 app']);
 });
 
@@ -126,11 +126,11 @@ test('passes no rejection on to a new guest with the same VMID', async () => {
 test('fails a command that gets around an automatic rejection', async () => {
   const bad = ['app=4'];
   const site = await FailingSite.create([{ pending: [app] }], withRecipe, bad);
-  await site.passNights(1);
+  await site.passNights(2);
   bad.pop();
   site.getSystem(110).updateCommand = { upgrades: 'without-pins' };
   await site.passNights(1);
-  assert.match(site.failures[1] ?? '', /installed the rejected app 4/);
+  assert.match(site.failures[2] ?? '', /installed the rejected app 4/);
 });
 
 test('does not repeat an update that was rolled back by hand, also after a further update', async () => {

@@ -4,7 +4,6 @@ import { findDamagingTurn, findMachineRecord } from '../../../model/records/mach
 import type { RunConfig } from '../../../config/run-config.ts';
 import type { PlannedApplication } from '../../../model/applications/application-record.ts';
 import type { RunOccasion } from '../../../model/applications/decide-application.ts';
-import { formatApplicationChange } from '../../../model/applications/application-text.ts';
 import type { PlannedUpdateCommand } from '../../../model/plan/step.ts';
 import { findPlannedUpdateCommand, planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { hashText } from '../../../model/secrets/public-form.ts';
@@ -67,8 +66,4 @@ export function planMachineCommand({ settings, dueApplications: applications = [
   if (applications.length === 0) return undefined;
   const sha256 = hashText(applications.map((one) => `${one.name} ${planUpdateCommand(formatRecipeCall(one)).sha256}`).join('\n'));
   return { sha256, summary: applications.map(({ name }) => name).join(', '), applications };
-}
-
-export function describePlannedApplication({ name, installed, target }: PlannedApplication): string {
-  return `application ${formatApplicationChange({ name, from: installed, to: target })}${target === undefined ? ' (if it has a new version)' : ''}`;
 }

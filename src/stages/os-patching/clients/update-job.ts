@@ -14,6 +14,7 @@ import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
 import { redactLikelySecrets, type Redact } from '../../../model/secrets/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
+import { softwareChecksumScript } from './software-checksum.ts';
 
 /** The folder for the files of the `update` command's background job. It has one subfolder, which is named after the latest run. */
 export const updateJobsFolder = '/var/lib/proxroll-update';
@@ -23,7 +24,8 @@ const maxLineLength = 500;
 export const maxDeadlineFactor = 12;
 
 /**
- * Supervises the command. Its arguments are the job's folder, the timeout in seconds and the name of its systemd unit, if it has one.
+ * Supervises the command. Its arguments are the job's folder, the timeout in seconds, the name of its systemd unit or nothing, and the root
+ * for the checksum.
  *
  * - Creating the link `pid` succeeds only once, so a repeated start cannot repeat the command.
  * - `dd` copies the output without buffering it, and only its end is kept. The reader stays for as long as a daemon holds the pipe open.
@@ -33,12 +35,14 @@ export const maxDeadlineFactor = 12;
  *   removes them with the whole folder.
  * - The timeout ends only a command that is idle. It is at work if it has used a twentieth of a core, or has written 10 kB a second, since
  *   the last look. Docker's daemons count while it has a client of theirs. Spinners and polling loops stay below both.
+ * - If the job has a `checksum` script, it runs before and after the command, and the result says if both have printed the same.
  * - Processes that outlive a command which ended by itself are left alone, because they may be the application.
  */
 const supervisorScript = `cd "$1" && ln -s $$ pid || exit 0
 seconds=$2 unit=$3
 : >log; mkfifo pipe || exit 0
 sync . ..
+[ -f checksum ] && software=$(sh ./checksum "$4") || software=
 trap '[ ! -f apt.conf ] || : >apt.conf' EXIT
 {
   while dd bs=4096 count=64 of=new 2>/dev/null && [ -s new ]; do
@@ -80,8 +84,10 @@ until await $child "$seconds"; do
   work=$(measure_work) && [ $((work - before)) -ge "$seconds" ] && [ $((looks += 1)) -lt ${maxDeadlineFactor} ] || stop timed-out
   before=$work
 done
-wait $child; finish "exited $?"
-trap - TERM; await $reader 2; exit 0`;
+wait $child; status=$?; finish "exited $status"
+trap - TERM; await $reader 2
+[ -n "$software" ] && [ "$(sh ./checksum "$4")" = "$software" ] && echo "exited $status same" >compared && mv compared result
+exit 0`;
 
 /** A process ID may have been reused, so a job counts as running only if that process's command line names the job's folder. */
 const isRunningFunction = `is_running() { pid=$(readlink "$1/pid") && tr '\\000' ' ' 2>/dev/null <"/proc/$pid/cmdline" | grep -qF "$1/supervise"; }`;
@@ -89,7 +95,7 @@ const isRunningFunction = `is_running() { pid=$(readlink "$1/pid") && tr '\\000'
 /**
  * A shell script that starts the supervisor script in the background. It does not start the supervisor if this run's job was started before
  * or if another run's job is still running. The arguments are the job's folder, the timeout in seconds, the supervisor script, apt's
- * pins and a recipe's script; the last two may be empty. The `update` command comes on stdin, because process lists and sudo's log show
+ * pins, a recipe's script, the checksum script and its root; the last four may be empty. The `update` command comes on stdin, because process lists and sudo's log show
  * arguments. The scripts are written to files, because systemd would
  * expand the dollar signs in a command line. The pins replace the machine's own `/etc/apt/preferences`, which is therefore appended. apt
  * never reads the job's folder by itself, so a crash leaves no pin in force.
@@ -106,6 +112,7 @@ done
 save() { printf '%s\\n' "$2" >"$job/$1.$$" && mv "$job/$1.$$" "$job/$1"; }
 mkdir -p "$job" && save supervise "$3" && save command "$code" || exit 1
 [ -z "$5" ] || save recipe "$5" || exit 1
+[ -z "$6" ] || save checksum "$6" || exit 1
 if [ -n "$4" ]; then
   own=; eval "$(apt-config shell own Dir::Etc::Preferences/f)"
   pins=$(print_pins "$4") && save preferences "$pins
@@ -116,9 +123,9 @@ Dir::Etc::Preferences \\"$job/preferences\\";" || exit 1
 fi
 if [ -d /run/systemd/system ]; then
   systemd-run --unit="$unit" --quiet --collect --property=KillMode=process --property=IgnoreSIGPIPE=no --property=UMask=0077 \\
-    -- /bin/sh "$job/supervise" "$job" "$2" "$unit" || exit 1
+    -- /bin/sh "$job/supervise" "$job" "$2" "$unit" "$7" || exit 1
 else
-  setsid sh "$job/supervise" "$job" "$2" </dev/null >/dev/null 2>&1 &
+  setsid sh "$job/supervise" "$job" "$2" '' "$7" </dev/null >/dev/null 2>&1 &
 fi
 for _ in 1 2 3 4 5 6 7 8 9 10; do [ -L "$job/pid" ] && break; sleep 1; done`;
 
@@ -142,26 +149,30 @@ export interface UpdateJob {
   readonly timeoutS: number;
   /** The versions that apt must not choose if the command calls it. */
   readonly pins?: readonly WithheldVersion[];
+  /** The software below this folder is compared before and after the command. Recipes make their own comparison. */
+  readonly comparedRoot?: string | undefined;
 }
 
 export function getJobFolder(run: string, parent: string, index = 0): string {
   return `${parent}/${assertValidRunId(run)}${index === 0 ? '' : `-${index}`}`;
 }
 
-export function startUpdateJobCommand({ run, index, command, timeoutS, pins = [] }: UpdateJob, parent = updateJobsFolder): ShellCommand {
+export function startUpdateJobCommand(job: UpdateJob, parent = updateJobsFolder): ShellCommand {
+  const { run, index, command, timeoutS, pins = [], comparedRoot } = job;
   const folder = getJobFolder(run, parent, index);
   const recipe = findRecipeCall(command);
   // The shell reads the recipe instead of executing its file, because `/var` may be mounted with `noexec`.
   const code = recipe === undefined ? command : `exec sh ${posixQuoteAll([`${folder}/recipe`, ...recipe.arguments])}`;
   const scriptArguments = [folder, `${timeoutS}`, supervisorScript, encodeAptPreferences(pins), recipe?.script ?? ''];
+  const comparison = recipe === undefined && comparedRoot !== undefined ? [softwareChecksumScript, comparedRoot] : [];
   return {
-    ...mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startUpdateJobScript, 'start-update', ...scriptArguments),
+    ...mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startUpdateJobScript, 'start-update', ...scriptArguments, ...comparison),
     stdin: code,
   };
 }
 
 export type EndedUpdateJob = { readonly output: readonly string[] } & (
-  | { readonly kind: 'exited'; readonly exitCode: number }
+  | { readonly kind: 'exited'; readonly exitCode: number; readonly hasSameSoftware?: true }
   | { readonly kind: 'timed-out' }
   | { readonly kind: 'interrupted' }
 );
@@ -181,9 +192,15 @@ export function updateJobStateQuery(
     (text, source) => {
       const [status = ''] = text.split('\n', 1);
       if (status === 'absent' || status === 'blocked' || status === 'working') return { kind: status };
-      const exitCode = /^exited (\d{1,3})$/.exec(status)?.[1];
+      const [, exitCode, same] = /^exited (\d{1,3})( same)?$/.exec(status) ?? [];
       const readOutput = () => sanitizeOutput(text.slice(status.length + 1), maskArguments);
-      if (exitCode !== undefined) return { kind: 'exited', exitCode: Number(exitCode), output: readOutput() };
+      if (exitCode !== undefined)
+        return {
+          kind: 'exited',
+          exitCode: Number(exitCode),
+          output: readOutput(),
+          ...(same === undefined ? {} : { hasSameSoftware: true }),
+        };
       if (status === 'timed-out' || status === 'interrupted') return { kind: status, output: readOutput() };
       throw createUnparsableOutputError(source, 'the state of the update command', text);
     },

@@ -147,7 +147,7 @@ export async function withholdUpdates(
     ...(await readGpuLibraryPins(updates, input)),
     ...(await readContainerEnginePins(updates, input)),
   ];
-  for (const { withheld, fixes } of listRetryChoices(automatic, updates, ports.clock.now())) {
+  for (const { withheld, fixes } of listRetryChoices(automatic, updates, ports.clock.now(), upgrade === 'command')) {
     const pins = [...listWithheldVersions({ machine: scope, rejections: [...manual, ...withheld] }), ...others];
     const allowed = await simulate(pins.filter((pin) => pin.package !== updateCommandName));
     if (fixes.length > 0 && !fixes.some((fix) => allowed.known && findRejectedUpdate(fix, allowed.value.changes) !== undefined)) continue;

@@ -2,7 +2,8 @@
  * Plans the steps for patching a guest or another machine: upgrading its packages, restarting it if necessary, and verifying the result.
  * This file performs no I/O.
  */
-import { describePlannedApplication, planMachineCommand } from '../applications/plan-applications.ts';
+import { planMachineCommand } from '../applications/plan-applications.ts';
+import { describePlannedUpdaters } from '../../../model/applications/application-text.ts';
 import { toSelectableGuest } from '../../../model/guest-selectors/selector.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { Config } from '../../../config/schema.ts';
@@ -219,12 +220,7 @@ export function planMachinePatching(
   const commandSteps =
     updateCommand === undefined ? [] : [step('update-app', updateCommand.summary, { updateCommand, packageManager: tool, ...commandOnly })];
   const restartsBeforeCommand = engineUpdates.length > 0 && reasons.length > 0;
-  const changes = [
-    ...(isEmptyPackageSet(pending) ? [] : [describePackageCount(pending)]),
-    ...(updateCommand === undefined
-      ? []
-      : (updateCommand.applications?.map(describePlannedApplication) ?? [`update command (${updateCommand.summary})`])),
-  ];
+  const changes = [...(isEmptyPackageSet(pending) ? [] : [describePackageCount(pending)]), ...describePlannedUpdaters(updateCommand)];
   // An empty package set stays in the plan if it records withheld or skipped updates, because the report would otherwise not mention those updates.
   const hasSet =
     !isEmptyPackageSet(pending) ||

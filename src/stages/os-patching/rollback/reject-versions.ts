@@ -70,8 +70,13 @@ export async function rejectVersionsOfFailedUpgrade(
   }
   if (state.guestRollback !== undefined) return warn(describeTakenBackSet(rejections), adviseOnTakenBackUpdates(guest.vmid, suspects));
   const retry = rich`to try ${rejections.every((one) => one.package === updateCommandName) ? 'it' : 'them'} again: ${cmd`proxroll reject --lift --machine ${machine}`}`;
+  const isRetried = failure !== undefined && listSuspectedUpdates(turn, state).some(mayBeSecurityFix);
   await warn(
-    describeFailedSet(rejections, failure !== undefined && listSuspectedUpdates(turn, state).some(mayBeSecurityFix)),
+    describeFailedSet(
+      rejections,
+      isRetried,
+      turn.steps.some(({ isCommandOnly }) => isCommandOnly === true),
+    ),
     isSuspectSetNamed(listPackages(rejections)) ? retry : rich`${adviseListingSuspects(guest.vmid)}; ${retry}`,
   );
 }
@@ -115,9 +120,9 @@ export function describeTakenBackSet(set: readonly Rejection[]): string {
   return `later runs will not ${command}install these versions in it: ${formatSuspectSet(versions)}`;
 }
 
-function describeFailedSet(set: readonly Rejection[], isRetried: boolean): string {
+function describeFailedSet(set: readonly Rejection[], isRetried: boolean, isCommandOnly: boolean): string {
   const versions = listPackages(set);
-  if (versions.length === 0) return 'its update command is left out for a week';
+  if (versions.length === 0) return isCommandOnly ? 'its update command is left out for a week' : describeTakenBackSet(set);
   if (isRetried) return `these versions are held back, and later runs try the security fixes again: ${formatSuspectSet(versions)}`;
   const company = versions.length < set.length ? ' together with its update command' : set.length > 1 ? ' together' : '';
   return `later runs will not install these versions in it${company}: ${formatSuspectSet(versions)}`;

@@ -31,7 +31,7 @@ export async function recordApplicationOutcome(step: MachineStep, ended: EndedUp
   const { application, job, verdict, words, canRollBack } = ended;
   const { folder: _folder, ...planned } = application;
   const hostShell = getHostShell(context, step.machine);
-  const stopped = await readStoppedServices(step, verdict.kind === 'ran', context);
+  const stopped = await readStoppedServices(step, ended, context);
   const found = planned.kind === 'command' ? [] : valueOrDefault(await listApplications(hostShell), []);
   const installedAfter = found.find((one) => isSameApplication(one, planned))?.installed;
   const result = stopped.length > 0 && resultsByVerdict[verdict.kind] !== 'updated' ? 'failed' : resultsByVerdict[verdict.kind];
@@ -48,14 +48,22 @@ export async function recordApplicationOutcome(step: MachineStep, ended: EndedUp
   return outcome;
 }
 
-/** A successful update may have replaced a service, and after a restart some have not started yet. */
-async function readStoppedServices(step: MachineStep, hasSucceeded: boolean, context: RunContext): Promise<readonly Workload[]> {
+/**
+ * A successful update may have replaced a service, and after a restart some have not started yet. Containers count only after the owner's
+ * own command has failed, because the Compose recipe watches its own, and the verification does so after a success.
+ */
+async function readStoppedServices(
+  step: MachineStep,
+  { application, verdict }: EndedUpdate,
+  context: RunContext,
+): Promise<readonly Workload[]> {
+  const [hasSucceeded, countsContainers] = [verdict.kind === 'ran', application.kind === 'command' && verdict.kind === 'failed'];
   const baseline = getRecordedLists(step, context);
   const { workloads } = compareHealth(baseline, await observeMachine(getHostShell(context, step.machine), baseline));
   return workloads.flatMap(({ before, now, loss }) => {
-    if (before?.kind !== 'service' || !isRunning(before) || loss === undefined || !('history' in loss) || !loss.history.wasSteady)
-      return [];
-    if (now?.state === 'failed') return before;
+    if (before === undefined || !isRunning(before) || loss === undefined || !('history' in loss) || !loss.history.wasSteady) return [];
+    if (before.kind === 'container' && !countsContainers) return [];
+    if (now?.state === 'failed' || (before.kind === 'container' && now?.state === 'restarting')) return before;
     return !loss.history.wasRestarted && (now === undefined ? !hasSucceeded : now.state === 'stopped') ? before : [];
   });
 }

@@ -141,7 +141,8 @@ async function startCurrentJob(step: MachineStep, memo: UpdateCommandMemo, conte
   if (command === undefined) return;
   const pins = await wrapQueryErrorAsStepNotStarted(readAptPins(step, context));
   const timeoutS = context.runtime.config.deadlines.update * 60;
-  const job = { run: context.state().run, index: getJobIndex(step, context), command, timeoutS, pins };
+  const comparedRoot = step.isCommandOnly === true ? undefined : '/';
+  const job = { run: context.state().run, index: getJobIndex(step, context), command, timeoutS, pins, comparedRoot };
   await runCommandOrThrow(getHostShell(context, step.machine), startUpdateJobCommand(job, getJobsFolder(memo)));
 }
 
