@@ -74,6 +74,13 @@ export function isRollbackLeftToOwner(vmid: number, configured: ConfiguredWorld)
   return values.length > 0 && values.every((value) => value === 'keep' || value === false);
 }
 
+export function startsIfStopped(vmid: number, { world, config }: ConfiguredWorld): boolean {
+  const entries = Object.entries(config.guests.patch).flatMap(([selector, entry]) =>
+    typeof entry === 'object' && entry.start_if_stopped !== undefined ? [[selector, entry.start_if_stopped] as const] : [],
+  );
+  return readMostSpecific(vmid, world, entries).join() === 'true';
+}
+
 export function readBackupStorage(vmid: number, configured: ConfiguredWorld): string | undefined {
   const [storage] = readProtectionSetting(vmid, 'backup', configured);
   return typeof storage === 'string' ? storage : undefined;

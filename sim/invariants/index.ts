@@ -60,6 +60,7 @@ import { checkCommandOnlyRespected } from './update-commands.ts';
 import { checkSchedulesKept } from './schedules.ts';
 import { separateOverlappingRuns } from './overlapping-runs.ts';
 import { checkNoWriteLost, checkSharedDataLeftToOwner } from './saved-state.ts';
+import { checkStoppedContainers } from './stopped-containers.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -132,6 +133,11 @@ export const invariants: readonly Invariant[] = [
     number: 110,
     name: 'no guest without automatic rollback gets the update that has just broken its twin',
     findViolation: checkTwinsSpared,
+  },
+  {
+    number: 111,
+    name: 'a stopped container is started only where that is safe, and is stopped again',
+    findViolation: checkStoppedContainers,
   },
   { number: 46, name: 'no node boots a kernel that has failed on another', findViolation: checkNoFailedKernelBooted },
   { number: 47, name: 'no vote is cut off by stopping its router', findViolation: checkVotesStayRouted },

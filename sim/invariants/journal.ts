@@ -282,7 +282,7 @@ function listReportedLeftovers(journal: RunHistory['journal']): string[] {
 
 function getReportedName(change: TemporaryChange): string {
   if (change.kind === 'hook') return `hook ${change.call.hook} after ${change.call.subject.title}`;
-  if (change.kind === 'lrm-blocked' || change.kind === 'ha-ignored' || change.kind === 'autostart-off')
+  if (change.kind === 'lrm-blocked' || change.kind === 'ha-ignored' || change.kind === 'autostart-off' || change.kind === 'guest-started')
     return describeTemporaryChange(change);
   if (change.kind === 'kernel-trial') return `${change.node} boots kernel ${change.before} by default`;
   return 'title' in change ? change.title : change.kind === 'closed' ? change.text : getTemporaryChangeId(change);

@@ -1,6 +1,7 @@
 /** Checks that everything a successful run restarted is responding again. */
 import { splitIntoRuns, wasShutDownByOperator, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
+import { listStartedContainers } from './stopped-containers.ts';
 
 /** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
@@ -37,6 +38,7 @@ export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistor
     if (event.type === 'guest.stopped' && world.guests.find(event.vmid) !== undefined) downSinceMs.set(event.title, atMs);
     if (event.type === 'guest.runs') downSinceMs.delete(event.title);
   }
+  for (const { title } of listStartedContainers({ journal: run, world })) restarted.delete(title);
   const down = [...restarted].find((title) => end.atMs - (downSinceMs.get(title) ?? end.atMs) > detectionDelayMs);
   if (down !== undefined) return `${down} is down, but the run reported success`;
   const booting = world.guests.all.find(({ vmid, title, spec }) => {

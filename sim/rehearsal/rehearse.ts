@@ -134,7 +134,10 @@ function namesCves(plan: Plan): boolean {
 }
 
 function listAssumptionsAboutMachines({ machines = [] }: Plan): readonly string[] {
-  return [...new Set(machines.flatMap(({ stage }) => assumptionsByStage[stage] ?? []))];
+  const stopped = machines.flatMap(({ machine, isStopped }) =>
+    isStopped === true ? `${machine}: its updates, which are unknown until it runs` : [],
+  );
+  return [...new Set(machines.flatMap(({ stage }) => assumptionsByStage[stage] ?? [])), ...stopped];
 }
 
 /**

@@ -97,6 +97,7 @@ const inheritedSettings = [
   'applications',
   'exclude_applications',
   'application_delay_days',
+  'start_if_stopped',
 ] as const;
 
 function resolveSettings({ guests }: GuestsConfig, guest: SelectableGuest): readonly (readonly [string, SelectedSetting<unknown>])[] {

@@ -100,6 +100,15 @@ const strayUpgrade = withStrayCommand({ before: download, on: 'pve3', argv: ['ap
 
 export const plantedPromiseBugs: readonly PlantedBug[] = [
   {
+    invariant: 111,
+    bug: 'the address of a running guest is overlooked',
+    scenario: `world: three-nodes\ndue: []\nconfig: { guests: { patch: { copy: { start_if_stopped: true } } } }
+guests:
+  120: { kind: lxc, name: original, on: pve2, config: { net0: 'name=eth0,bridge=vmbr0,ip=192.0.2.70/24' } }
+  121: { kind: lxc, name: copy, on: pve3, status: stopped, inside: {}, config: { net0: 'name=eth0,bridge=vmbr0,ip=192.0.2.70/24' } }`,
+    ports: (real) => withRewrittenOutput(real, (_command, { stdout }) => stdout.replaceAll('192.0.2.70/24', 'dhcp')),
+  },
+  {
     invariant: 11,
     bug: 'a node that gets only security updates is upgraded in full',
     scenario: `world: three-nodes

@@ -4,6 +4,7 @@ import { arrivedAfterRebootOrder } from '../guests.ts';
 import { findPendingHaMoveRequest } from '../ha-requests.ts';
 import { listPackagesChangedBy, wasShutDownByOperator, type RunHistory } from '../history.ts';
 import { findStopsByOperator } from '../operator-stops.ts';
+import { listStartedContainers } from '../stopped-containers.ts';
 
 /** A report must name what the run has `caused`. It may also name what else has `happened` meanwhile, because it cannot always tell. */
 export interface Effects<T> {
@@ -91,6 +92,7 @@ function listInterruptions(record: WorldRecord, span: RunSpan): RunEffects['inte
     }[event.cause];
     if (isCaused && !wasStopErased(vmid, event.node, facts.slice(index, span.to))) caused.add(guest);
   }
+  for (const { vmid } of listStartedContainers(record)) caused.delete(nameGuest(vmid));
   return { caused, happened: new Set([...happened, ...downAtStart]) };
 }
 

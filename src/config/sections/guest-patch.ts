@@ -1,6 +1,6 @@
 /** Defines the entries under `guests.patch`. What an entry may contain depends on whether its key is a VMID. */
 import { z } from 'zod';
-import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
+import { parseGuestSelector, parseVmidReference } from '../../model/guest-selectors/selector.ts';
 import { parseBoolean } from '../parsing/boolean-text.ts';
 import { machineSettingKeys } from './machines.ts';
 import { selectorKeySchema } from './selector-key.ts';
@@ -11,6 +11,8 @@ const vmidEntryRequirement = `${nameRequirement}, or {name: NAME, snapshot: true
 const groupEntryRequirement = 'must be true, false, never, or settings such as {snapshot: true}';
 
 const isVmid = (key: unknown): boolean => parseVmidReference(String(key)) !== undefined;
+
+const isBroad = (key: string): boolean => ['pool', 'type', 'all'].includes(parseGuestSelector(key)?.kind ?? '');
 
 /** No setting has a default here, because a missing one is taken from a less specific entry. */
 const entrySchema = z.union(
@@ -24,6 +26,12 @@ const entrySchema = z.union(
         .optional()
         .describe('The name of the guest. An entry under a VMID needs it, because VMIDs get reused.'),
       ssh: sshLoginSchema.optional().describe('`USER@ADDRESS` for a VM without a guest agent. Only an entry under a VMID can have it.'),
+      start_if_stopped: z
+        .boolean()
+        .optional()
+        .describe(
+          'With `true`, a stopped container is started once a week, patched, verified and stopped again. Its services run meanwhile. The entry must name the guest or a tag. A VM, a template, a locked or HA-managed container, and one whose address or MAC address is in use, are never started.',
+        ),
       ...machineSettingKeys,
     }),
   ],
@@ -49,6 +57,8 @@ function listEntryIssues(key: string, input: unknown): readonly z.core.$ZodRawIs
   }
   if (typeof input === 'string' && input !== '' && parsePatchSwitch(input) === undefined)
     return reject(isVmid(input) && !key.includes(':') ? `has its VMID and name swapped: write ${input}: ${key}` : groupEntryRequirement);
+  if (settings !== undefined && 'start_if_stopped' in settings && isBroad(key) && parseBoolean(settings.start_if_stopped) === true)
+    return reject('would start every old copy too: set it below a VMID, a name or a tag', 'start_if_stopped');
   return ['name', 'ssh']
     .filter((own) => settings !== undefined && own in settings)
     .flatMap((own) => reject('can only be set below a VMID, as in 110: {name: dns1, ssh: root@192.0.2.10}', own));

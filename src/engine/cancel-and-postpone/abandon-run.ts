@@ -18,7 +18,7 @@ import {
   throwIfPauseOrCancelRequested,
 } from '../requests/control-requests.ts';
 import { checkHealthAfterCancellation } from '../health/final-health-check.ts';
-import { executeRevertSteps } from '../steps/revert-changes.ts';
+import { executeRevertSteps, stopStartedGuests } from '../steps/revert-changes.ts';
 import { listUnfinishedMachines } from './unfinished-work.ts';
 import type { RunEventPayload } from '../../model/run/event.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';
@@ -134,6 +134,7 @@ async function windDownRun(revertChanges: () => Promise<void>, context: RunConte
     await nodes.recordHaActivity(context, true);
   }, context);
   for (const { step } of [...context.state().steps.values()]) await recordPartialResult(step, context);
+  await stopStartedGuests(() => true, context);
 }
 
 async function recordEndOfRun(

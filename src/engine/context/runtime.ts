@@ -123,6 +123,8 @@ export interface MachinePatchStage {
   refresh?(runtime: Runtime, cluster: ClusterState, stop: AbortSignal): Promise<readonly MachinePackageListRefresh[]>;
   /** Inspects the stage's machines without changing anything. An unreachable machine is skipped, with the reason. */
   plan(runtime: Runtime, cluster: ClusterState): Promise<StagePlan>;
+  /** Starts, patches and stops the machines that the plan marks with `isStopped`. */
+  readonly patchStoppedMachines?: (stage: MachinePatchStage, context: RunContext) => Promise<void>;
   /** Finds out what `proxroll rollback GUEST` would take back. A finding says why it is not possible. */
   readonly resolveRollback?: (
     runtime: Runtime,

@@ -66,7 +66,7 @@ export function listPatchedMachines(
   for (const title of patchedMeanwhile) succeeded.delete(title);
   return (plan?.machines ?? []).flatMap((machinePlan) => {
     const stage = context.runtime.stages.later.find(({ name }) => name === machinePlan.stage);
-    return stage !== undefined && succeeded.has(machinePlan.machine) ? [{ machinePlan, stage }] : [];
+    return stage !== undefined && succeeded.has(machinePlan.machine) && machinePlan.isStopped !== true ? [{ machinePlan, stage }] : [];
   });
 }
 

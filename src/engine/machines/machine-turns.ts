@@ -71,12 +71,20 @@ interface StepQueues {
 /**
  * Patches all machines that belong to this stage and phase.
  *
+ * @param started - The stopped container that has been started for its turn. The others are left out.
  * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop. The error is thrown only after work on all
  * other machines has ended.
  */
-export async function patchStageMachines(stage: MachinePatchStage, context: RunContext, phase: StagePhase): Promise<void> {
+export async function patchStageMachines(
+  stage: MachinePatchStage,
+  context: RunContext,
+  phase: StagePhase,
+  started?: string,
+): Promise<void> {
   const { plan } = context.state();
-  const stagePlans = (plan?.machines ?? []).filter((machinePlan) => machinePlan.stage === stage.name);
+  const stagePlans = (plan?.machines ?? [])
+    .filter((machinePlan) => machinePlan.stage === stage.name)
+    .filter(({ machine, isStopped }) => isStopped !== true || machine === started || isMachineFinishedOrSkipped(machine, context));
   const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
   await skipDeletedGuests(machinePlans, context);
   const queues = { restarts: (context.perRun.restartQueue ??= new RestartQueue()), backups: new Mutex() };

@@ -26,6 +26,8 @@ import { isMadeUpName } from '../../model/records/guest-fingerprint.ts';
 import { listPlannedMachines } from '../../model/plan/plan.ts';
 import { formatHookRecordTitle } from '../../model/hooks/hook.ts';
 import { createGuestLookup, type GuestLookup } from '../../model/guests/guest-identities.ts';
+import { buildMachineStepId } from '../turns/step-ids.ts';
+import { findMachinePlan } from '../turns/turn-updates.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
@@ -33,6 +35,7 @@ type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 const runUpdates: readonly RunUpdate[] = [
   addCopiesOfRun,
   updateLastTurn,
+  updateLastStart,
   updateApplications,
   updatePatchDates,
   updateHarmfulUpdate,
@@ -143,6 +146,20 @@ function updateLastTurn(record: MachineRecord, state: RunState): MachineRecord {
   return { ...record, lastTurn: { run: state.run, atMs, result } };
 }
 
+/** A start does not count if a fault has kept the container from trying its updates, so that the next run tries again. */
+function updateLastStart(record: MachineRecord, state: RunState): MachineRecord {
+  const { title, lastStart } = record;
+  if (state.steps.get(buildMachineStepId('guests', title, 'power-on'))?.status !== 'done') return record;
+  const skip = state.plan?.skippedMachines.find(({ subject }) => subject === title);
+  const hasTried =
+    skip === undefined
+      ? !['skipped', 'failed-unchanged'].includes(judgeTurn(title, state) ?? 'skipped')
+      : skip.blocker === undefined || skip.isExpected === true || skip.hasSkippedUpdates === true;
+  if (!hasTried) return record;
+  const forAllUpdatesAtMs = state.schedule?.upgrade === 'security' ? lastStart?.forAllUpdatesAtMs : state.beganAtMs;
+  return { ...record, lastStart: { atMs: state.beganAtMs, ...omitUndefined({ forAllUpdatesAtMs }) } };
+}
+
 /** No refresh has come for this long if the record is being rebuilt from old journals. */
 const maxRecheckDelayMs = 2 * 24 * 60 * 60_000;
 
@@ -150,6 +167,8 @@ const maxRecheckDelayMs = 2 * 24 * 60 * 60_000;
 function updateRecheck(record: MachineRecord, state: RunState): MachineRecord {
   const { title, lastTurn, recheck } = record;
   if (lastTurn?.run !== state.run || (lastTurn.result !== 'verified' && lastTurn.result !== 'work-left')) return record;
+  // No refresh will find a stopped container running, so its copy must not wait for one.
+  if (findMachinePlan(title, state)?.isStopped === true) return record;
   const hasBaseline = listTurnSteps(title, state).some(({ id }) => getStepRecoveryData(state, id)?.['workloads'] !== undefined);
   if (!hasBaseline || recheck?.holdsCopy === true || (recheck !== undefined && lastTurn.atMs - recheck.atMs < maxRecheckDelayMs))
     return record;

@@ -8,13 +8,20 @@ import type { RunContext } from '../context/run-context.ts';
 import { runOrReturnSkipReason } from '../errors/failures.ts';
 import { catchTransientError } from '../errors/transient-errors.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
+import { findMachinePlan } from '../turns/turn-updates.ts';
 
-/** Returns a warning for each machine on which this has failed. */
-export async function deleteDownloads(context: RunContext): Promise<readonly RunEventPayload<'warned'>[]> {
+/**
+ * Returns a warning for each machine on which this has failed.
+ *
+ * @param started - A container that is about to be stopped again. Without it, all machines that stay up are meant.
+ */
+export async function deleteDownloads(context: RunContext, started?: string): Promise<readonly RunEventPayload<'warned'>[]> {
   const { runtime } = context;
   const state = context.state();
+  const isMeant = (machine: string): boolean =>
+    started === undefined ? findMachinePlan(machine, state)?.isStopped !== true : machine === started;
   const upgraded = state.nodesDone.filter(
-    (turn) => turn.packages > 0 && !hasTurnFailed(turn) && findDoubt(turn.machine, state) === undefined,
+    (turn) => isMeant(turn.machine) && turn.packages > 0 && !hasTurnFailed(turn) && findDoubt(turn.machine, state) === undefined,
   );
   const warnings = upgraded.map(async ({ machine, stage }): Promise<readonly RunEventPayload<'warned'>[]> => {
     const owner = stage === undefined ? runtime.stages.nodes : runtime.stages.later.find(({ name }) => name === stage);

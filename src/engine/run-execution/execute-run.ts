@@ -27,7 +27,7 @@ import type { Journal } from '../journal/journal.ts';
 import { keepClusterLockAlive, type ClusterLock } from '../locks/cluster-lock.ts';
 import { RunStartRefusedError, deleteOvertakenApproval, planAndAdmitRun } from '../planning/plan-run.ts';
 import { endPostponedRun, endRunForRollback, revertAndAbandonRun } from '../cancel-and-postpone/abandon-run.ts';
-import { executeRevertSteps } from '../steps/revert-changes.ts';
+import { executeRevertSteps, stopStartedGuests } from '../steps/revert-changes.ts';
 import { removeResumeMarker } from '../stored-runs/stored-runs.ts';
 import type { Runtime } from '../context/runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
@@ -43,6 +43,8 @@ import { postponeIfHarmless } from '../cancel-and-postpone/postpone-run.ts';
 import { endAtRetryCommand, withAdvice } from '../../model/run/retry-advice.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 import { startWorkloadsInGuests } from '../health/start-workloads.ts';
+import { hasMachineChanged, isStepOfKind } from '../turns/turn-progress.ts';
+import { hasMachineUndoStarted, isMachineFinishedOrSkipped } from '../machines/turn-outcome.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunExecutionResult = RunEnding & {
@@ -246,11 +248,29 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
     context,
   );
   if (!context.stop.aborted) await startWorkloadsInGuests(context);
+  await stopIdleStartedGuests(context);
   await endDisruptionsAtPause(context);
   // A cancellation may also have arrived meanwhile. A process that is being stopped leaves it, with the resume marker, to the next one.
   if (!(await isCancelRequested())) await removeResumeMarker(context.runtime.ports.store);
   else if (!context.stop.aborted) return finishCancellation(context);
   return { kind: 'paused', state: journal.state };
+}
+
+/** A container that the run has started and changed stays up during a pause, because it would look broken to a cancellation. */
+async function stopIdleStartedGuests(context: RunContext): Promise<void> {
+  const state = context.state();
+  const isBusy = (machine: string): boolean =>
+    hasMachineChanged(machine, state) ||
+    hasMachineUndoStarted(machine, context) ||
+    [...state.steps.values()].some(
+      ({ step, status }) => step.machine === machine && status === 'in-flight' && isStepOfKind(step, 'snapshot', 'vzdump'),
+    );
+  try {
+    await stopStartedGuests(({ machine }) => isMachineFinishedOrSkipped(machine, context) || !isBusy(machine), context);
+  } catch (error) {
+    // The change stays in the journal for the next process.
+    if (!(error instanceof ProcessStoppedError)) throw error;
+  }
 }
 
 /** A person's pause stops all schedules, even if a problem has paused the run before it read the request. */

@@ -8,6 +8,7 @@ import {
   getTemporaryChangeId,
   type TemporaryChange,
   isReportedAsStopping,
+  listStartedGuestChanges,
 } from '../../model/run/temporary-change.ts';
 import { listSkippedUpdatesOfPlannedMachines, isEmptyPlan, isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -19,7 +20,7 @@ import { hasAnyNodeTurnBegun, hasTurnBegun, patchStageMachines } from '../machin
 import { hasInstalledPackages } from '../turns/turn-progress.ts';
 import { isMachineFinishedOrSkipped, executeMachineStep } from '../machines/turn-outcome.ts';
 import { checkFinalHealth } from '../health/final-health-check.ts';
-import { revertTemporaryChanges } from '../steps/revert-changes.ts';
+import { revertTemporaryChanges, stopStartedGuests } from '../steps/revert-changes.ts';
 import { isLimitedToNodes } from '../context/runtime.ts';
 import { includesWindowWait, isPartlyPatched, shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
 import { readRunCveResults } from '../cves/run-fixes.ts';
@@ -87,7 +88,10 @@ export async function runAllStages(
   await nodes.execute(context, wasPaused);
   await replanOutdatedMachines(context);
   await endRejectionsOfGoneGuests(context);
-  for (const stage of later) await patchStageMachines(stage, context, 'after-nodes');
+  for (const stage of later) {
+    await patchStageMachines(stage, context, 'after-nodes');
+    await stage.patchStoppedMachines?.(stage, context);
+  }
   await warnOfUnavailableSecurityUpdates(context);
   await throwIfCancelledWithSkippedTurn(context);
   // Leftover temporary changes are reverted once more, because a machine that was unreachable or failed to start may have recovered.
@@ -99,6 +103,7 @@ export async function runAllStages(
       ),
     context,
   );
+  await stopStartedGuests(() => true, context);
   await endAllDisruptions(context);
 }
 
@@ -166,7 +171,13 @@ async function replanOutdatedMachines(context: RunContext): Promise<void> {
   // Only the stages that have package lists can fall behind a repository.
   const later = stages.later.filter((stage) => stage.refresh !== undefined);
   const planned = plan.machines?.map(({ machine }) => machine) ?? [];
-  const begun = new Set([...state.nodesDone.map(({ machine }) => machine), ...planned.filter((node) => hasTurnBegun(node, context))]);
+  const begun = new Set([
+    ...state.nodesDone.map(({ machine }) => machine),
+    ...planned.filter((node) => hasTurnBegun(node, context)),
+    // A stopped container is planned when it has been started.
+    ...(plan.machines ?? []).flatMap(({ machine, isStopped }) => (isStopped === true ? machine : [])),
+    ...listStartedGuestChanges(state.temporaryChanges).map(({ machine }) => machine),
+  ]);
   const isWanted = (machine: string) => !begun.has(machine) && (planned.includes(machine) || !isRunBoundToPlan(state, config));
   const remaining = { ...plan, nodePlans: plan.nodePlans.filter(({ node }) => !begun.has(node)) };
   const cluster = await stages.nodes.withStartedGuests(await context.refreshClusterState(), context);

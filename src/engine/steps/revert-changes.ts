@@ -1,5 +1,11 @@
 /** Reverts temporary changes when a run pauses or ends early. */
-import { isAwaitingOfflineServer, type TemporaryChange, getChangedMachine } from '../../model/run/temporary-change.ts';
+import {
+  isAwaitingOfflineServer,
+  type StartedGuestChange,
+  type TemporaryChange,
+  getChangedMachine,
+  listStartedGuestChanges,
+} from '../../model/run/temporary-change.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { formatUnrevertedChanges } from '../outcome/unreverted-changes.ts';
@@ -15,6 +21,17 @@ export async function revertTemporaryChanges(changes: readonly TemporaryChange[]
   const vmids = changes.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
   const steps = context.runtime.stages.nodes.planRevertSteps(changes).map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
   await executeRevertSteps(steps, context);
+}
+
+/**
+ * Shuts down containers that the run has started. The other reverts leave them running, because a verification may still follow.
+ *
+ * @returns How many it has tried to stop.
+ */
+export async function stopStartedGuests(isDue: (change: StartedGuestChange) => boolean, context: RunContext): Promise<number> {
+  const steps = listStartedGuestChanges(context.state().temporaryChanges).flatMap((change) => (isDue(change) ? change.back : []));
+  await executeRevertSteps(steps, context, 'stop');
+  return steps.length;
 }
 
 /**

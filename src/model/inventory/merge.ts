@@ -59,7 +59,7 @@ export function mergeInventoryRow(fresh: InventoryRow, previous: InventoryRow | 
     ...fresh,
     ...omitUndefined({
       release: fresh.release ?? previous.release,
-      reading: reading ?? previous.reading,
+      reading: reading ?? (wasPatchedWhileStopped(fresh, previous) ? undefined : previous.reading),
       applications: reading === undefined ? previous.applications : fresh.applications,
       lastListRefresh: fresh.lastListRefresh ?? previous.lastListRefresh,
       lastPatchedAtMs: selectLastPatchTime(fresh, previous),
@@ -88,6 +88,11 @@ export function addUnreadableTime(row: InventoryRow, previous: InventoryRow | un
   const outlastsStop = row.isStopped === true && previous?.unreadableSinceMs !== undefined && hasRunLately(row, nowMs);
   if (!outlastsStop && explainUnreadable(row, nowMs) === undefined) return row;
   return { ...row, unreadableSinceMs: Math.min(previous?.unreadableSinceMs ?? nowMs, nowMs) };
+}
+
+/** Its last reading then lists updates that have been installed, and no refresh can read it again. */
+function wasPatchedWhileStopped({ isStopped, lastPatchedAtMs = 0 }: InventoryRow, { reading }: InventoryRow): boolean {
+  return isStopped === true && lastPatchedAtMs > (reading?.readAtMs ?? Infinity);
 }
 
 function selectLastRunningTime(fresh: InventoryRow, previous: InventoryRow): number | undefined {

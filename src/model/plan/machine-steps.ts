@@ -103,6 +103,10 @@ const machineSteps = {
   'drop-snapshot': { role: 'clean-up', disruption: 'none', activity: 'deleting its snapshot' },
   'drop-backup': { role: 'clean-up', disruption: 'none', activity: "deleting proxroll's earlier backups, if any", mayJoinPlan: true },
 
+  // A stopped container.
+  'power-on': { role: 'wait', disruption: 'none', activity: 'starting it for its updates' },
+  'power-off': { role: 'restoration', disruption: 'none', activity: 'stopping it again' },
+
   // Backup and file servers.
   quiet: { role: 'preparation', disruption: 'dependants', activity: 'waiting until it is idle' },
   'shut-guests': {

@@ -104,6 +104,8 @@ export interface MachinePlan {
   /** True if this machine must not be patched in parallel with another machine, because other machines depend on it or it has hooks. */
   readonly alone?: true;
   readonly hasHooks?: true;
+  /** True for a container that is started for its turn, and stopped afterwards. Its updates are planned once it runs. */
+  readonly isStopped?: true;
   /** True if a rollback would leave the guest locked, so that only a person may ask for one. */
   readonly isRollbackLockedOut?: true;
   /** True if a restart is due, but left out because the approved plan lacks it. */

@@ -77,6 +77,8 @@ export const machineRecordSchema = z.object({
       unusedUpdate: z.string().optional(),
     })
     .optional(),
+  /** When a run last started the stopped container for its updates, and when one did that was not limited to security fixes. */
+  lastStart: z.object({ atMs: z.number(), forAllUpdatesAtMs: z.number().optional() }).optional(),
   /** It is missing for a node. */
   patchDates: patchDatesSchema.optional(),
   /** The unfinished runs whose turn the record already includes, each with the number of its copy checks at that time. */

@@ -456,9 +456,9 @@ export type StepGroupId =
 /**
  * Identifies a group of steps that belongs to the whole run and not to one machine. `refresh-machines` updates the package lists of
  * machines that are not nodes. `put-back` reverts temporary changes when the run pauses or ends. `handover` rejects the
- * bad version before a rollback ends the run.
+ * bad version before a rollback ends the run. `start-stopped` starts a stopped container, and then updates its package lists.
  */
-export type RunWideStepGroupId = ParallelStepGroupId | 'refresh-machines' | 'restart-ceph' | 'put-back' | 'handover';
+export type RunWideStepGroupId = ParallelStepGroupId | 'refresh-machines' | 'start-stopped' | 'restart-ceph' | 'put-back' | 'handover';
 
 /** The groups whose steps run on several nodes at once. A new plan for such a group replaces its unfinished steps. */
 export const parallelStepGroupIds = ['refresh', 'balancer-off', 'fetch', 'balancer-on'] as const;

@@ -56,7 +56,14 @@ export interface SilenceChange extends NodeChangeBase<'silence'> {
   readonly silences: readonly DesiredSilence[];
 }
 
+/** A stopped container was started on `node` for its updates. `back` is the step that shuts it down again. */
+export interface StartedGuestChange extends MachineChangeBase<'guest-started'> {
+  readonly node: string;
+  readonly back: MachineStep;
+}
+
 export type TemporaryChange =
+  | StartedGuestChange
   | SilenceChange
   | PendingAfterHook
   | NodeChangeBase<'proxlb'>
@@ -186,6 +193,10 @@ export function isAwaitingOfflineServer(change: TemporaryChange, changes: readon
     change,
     changes.filter((other) => other.kind === 'closed' && other.hasFailedToOpen !== true),
   );
+}
+
+export function listStartedGuestChanges(changes: readonly TemporaryChange[]): readonly StartedGuestChange[] {
+  return changes.filter((change) => change.kind === 'guest-started');
 }
 
 export function isLrmBlocked(node: string, changes: readonly TemporaryChange[]): boolean {
@@ -329,6 +340,11 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
       if (change.rollbackTo !== undefined) return formatRollbackCompletion(change, change.rollbackTo);
       return rich`${change.askedAtMs === undefined ? '' : 'if you find it stopped and need it, '}${formatStartCommand({ ...change, home: on ?? change.home })}`;
     },
+  },
+  'guest-started': {
+    name: ({ machine }) => `${machine} started`,
+    text: ({ machine }) => `${machine} was stopped, and has been started for its updates`,
+    byHand: ({ node, back }) => rich`on ${node}: ${cmd`pct shutdown ${back.guest?.vmid ?? ''}`}`,
   },
   'guest-left': {
     name: ({ title, home }) => `${title} left on ${home}`,

@@ -52,6 +52,8 @@ export function computeGuestDowntimes(run: RunState): readonly GuestDowntime[] {
     if (known === undefined) guests.set(vmid, { title, spans: [span] });
     else known.spans.push(span);
   }
+  // Nobody has missed a container that runs only for its update.
+  for (const { isStopped, steps } of run.plan?.machines ?? []) if (isStopped === true) guests.delete(steps[0]?.guest?.vmid ?? 0);
   return [...guests]
     .map(([vmid, { title, spans }]) => ({ vmid, title, ms: getTimeSpanUnionDurationMs(spans), excludesBoot: unmeasuredBoots.has(vmid) }))
     .map((downtime): GuestDowntime => (unseenStarts.has(downtime.vmid) ? { ...downtime, isUpperBound: true } : downtime))

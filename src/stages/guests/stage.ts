@@ -10,10 +10,14 @@ import { servesSmbOrNfs } from '../../gates/disruption/file-servers.ts';
 import { withWriterCheckBeforeRollback, withWriterWait } from './file-server-clients.ts';
 import { mapPackageSteps } from '../../model/packages/package-manager.ts';
 import { cmd } from '../../model/text/rich-text.ts';
+import { addStoppedContainers } from './stopped/plan-stopped.ts';
+import { patchStoppedContainers } from './stopped/patch-stopped.ts';
+import { powerSteps } from './stopped/power-steps.ts';
 
 const common = createOsPatchingHandlers();
 const steps = {
   ...common,
+  ...powerSteps,
   // The first wait comes before the backup or snapshot, so that a rollback keeps what the writers have finished.
   vzdump: withWriterWait(common.vzdump),
   snapshot: withWriterWait(common.snapshot),
@@ -32,11 +36,15 @@ function withStorageConsumerCheck(handler: MachineStepHandler): MachineStepHandl
   };
 }
 
+const runningGuestsStage = createOsPatchingStage('guests', steps, selectGuestsToPatch, ({ guest }, { ports }) => ({
+  isFileServer: servesSmbOrNfs(ports),
+  wave: guest?.config.known === true ? guest.config.value.startOrder : undefined,
+}));
+
 export const guestPatchingStage: MachinePatchStage = {
-  ...createOsPatchingStage('guests', steps, selectGuestsToPatch, ({ guest }, { ports }) => ({
-    isFileServer: servesSmbOrNfs(ports),
-    wave: guest?.config.known === true ? guest.config.value.startOrder : undefined,
-  })),
+  ...runningGuestsStage,
+  plan: async (runtime, cluster) => addStoppedContainers(await runningGuestsStage.plan(runtime, cluster), runtime, cluster, steps.look),
+  patchStoppedMachines: patchStoppedContainers,
   cleanUpAfterRun: cleanUpGuestsAfterRun,
   configHintCommand: cmd`proxroll config suggest`,
 };

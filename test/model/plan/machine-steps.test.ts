@@ -77,7 +77,7 @@ const namesByRole: Readonly<Record<StepRole, readonly string[]>> = {
   refresh: ['apk-refresh', 'dnf-refresh', 'refresh'],
   download: ['fetch'],
   inspection: ['look', 'precheck', 'prelook', 'prove'],
-  wait: ['calm', 'scrape'],
+  wait: ['calm', 'power-on', 'scrape'],
   preparation: ['close', 'quiet', 'shut-guests'],
   copy: ['backup', 'snapshot', 'vzdump'],
   'package-upgrade': upgrades,
@@ -87,7 +87,7 @@ const namesByRole: Readonly<Record<StepRole, readonly string[]>> = {
   restart: ['restart'],
   'ha-handover': ['ha-off', 'ha-on'],
   rollback: ['roll-back', 'save-state', 'shut-down', 'start'],
-  restoration: ['back', 'open', 'put-back', 'start-guests', 'switch-off'],
+  restoration: ['back', 'open', 'power-off', 'put-back', 'start-guests', 'switch-off'],
   'clean-up': ['clean-up', 'drop-backup', 'drop-snapshot', 'free-space', 'tidy'],
 };
 for (const [wanted, names] of Object.entries(namesByRole))

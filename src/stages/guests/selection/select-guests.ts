@@ -14,6 +14,7 @@ import {
   formatClearHaErrorHint,
   formatGuestTitle,
   getHaServiceId,
+  mayGuestBeRunning,
   unreadableHaState,
   type GuestFacts,
 } from '../../../model/guests/guest.ts';
@@ -25,6 +26,7 @@ import { namesDeletedGuest } from '../../../model/records/named-guests.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { explainForbiddenGuest, explainRenamedGuest } from '../../../config/guest-selection-text.ts';
 import { listPlaceholderUses } from '../../../config/placeholders.ts';
+import { startsIfStopped } from '../../os-patching/machine/start-obstacles.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
 
@@ -48,7 +50,8 @@ export function selectGuestsToPatch(
     if (selection.kind === 'unselected' || findMachineConfigByVmid(config, guest.vmid) !== undefined) continue;
     const name = findGuestConfigByVmid(config, guest.vmid)?.name ?? guest.name;
     const reason =
-      getGuestSkipReason(name, guest, 'guests.patch', findSelectionProblem(guest, config)) ?? getNodeHoldSkipReason(guest, cluster);
+      getGuestSkipReason(name, guest, 'guests.patch', findSelectionProblem(guest, config) ?? explainStoppedContainer(guest, config)) ??
+      getNodeHoldSkipReason(guest, cluster);
     if (reason === undefined) guests.push(guest);
     else skipped.push({ subject: formatGuestTitle(guest), ...reason });
   }
@@ -63,6 +66,16 @@ export function selectGuestsToPatch(
   return {
     machines: guests.sort((a, b) => getStartOrder(a) - getStartOrder(b) || a.vmid - b.vmid).map((guest) => guestToMachine(guest, config)),
     skippedMachines: skipped,
+  };
+}
+
+/** A run replaces this reason with the container's start, or with what speaks against that. */
+function explainStoppedContainer(guest: GuestFacts, config: SelectionConfig): SkipReason | undefined {
+  if (mayGuestBeRunning(guest) || guest.ha !== undefined || !startsIfStopped(guest, config)) return undefined;
+  return {
+    why: 'it is stopped, and is started for its updates once a week',
+    remedy: rich`to patch it now: ${cmd`proxroll run ${guest.vmid}`}`,
+    isExpected: true,
   };
 }
 
@@ -138,7 +151,7 @@ function getHaSkipReason(guest: GuestFacts): SkipReason | undefined {
 }
 
 /** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */
-export function getNotRunningSkipReason({ status, node }: Pick<GuestFacts, 'status' | 'node'>): SkipReason | undefined {
+export function getNotRunningSkipReason({ status, node, kind }: Pick<GuestFacts, 'status' | 'node' | 'kind'>): SkipReason | undefined {
   if (!status.known)
     return {
       blocker: 'unreadable',
@@ -149,7 +162,10 @@ export function getNotRunningSkipReason({ status, node }: Pick<GuestFacts, 'stat
   return {
     blocker: 'state',
     why: `the guest is ${status.value.kind === 'odd' ? status.value.word : status.value.kind}, and only running guests are patched`,
-    remedy: 'start the guest',
+    remedy:
+      kind === 'lxc' && status.value.kind === 'stopped'
+        ? 'start the guest, or give it start_if_stopped: true in guests.patch'
+        : 'start the guest',
     ...(status.value.kind === 'odd' ? {} : { isExpected: true }),
   };
 }

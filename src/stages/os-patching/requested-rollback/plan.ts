@@ -31,6 +31,7 @@ import { describeRollbackSave, describeSaveDuration } from '../../../model/plan/
 import { listOwnNewerSnapshots } from '../../../gates/rollback/rollback-storage.ts';
 import { listGuestStorages } from '../storage/read-pools.ts';
 import { readRollbackStorages } from '../storage/storage-readiness.ts';
+import { readStartObstacle, startsIfStopped } from '../machine/start-obstacles.ts';
 
 export async function planRequestedRollback(
   rollback: GuestRollback,
@@ -56,6 +57,10 @@ export async function planRequestedRollback(
       machines: [],
       skippedMachines: [{ subject: title, why: `it cannot be saved, because ${refusal.evidence}`, remedy: refusal.advice }],
     };
+  const isStopped = valueOrDefault(guest.status, undefined)?.kind === 'stopped';
+  const staysStopped = isStopped && guest.ha === undefined && startsIfStopped(guest, runtime.config);
+  const obstacle = staysStopped ? await readStartObstacle(guest, cluster, runtime.ports, 'start') : undefined;
+  if (obstacle !== undefined) return { machines: [], skippedMachines: [{ subject: title, ...obstacle }] };
   const buildStep = (name: keyof OsPatchingHandlers, why: string): MachineStep => ({
     ...createMachineStep(stage, title, name, handlers[name], why),
     ...getMachineId({ title, guest }),
@@ -71,7 +76,6 @@ export async function planRequestedRollback(
   ];
   const storages = restore === undefined ? listGuestStorages(guest, cluster, runtime.ports.shell) : [];
   const newer = listOwnNewerSnapshots(await readRollbackStorages({ guest, storages }), snapshot);
-  const isStopped = valueOrDefault(guest.status, undefined)?.kind === 'stopped';
   const plannedWork = [
     `goes back to ${getCopyKind(snapshot)} ${snapshot}, from before ${runs.length === 1 ? 'its last update' : `its last ${runs.length} runs`}`,
     `discards all changes to its disks and settings since ${formatZonedDateTime(snapshotAtMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - snapshotAtMs))} ago)`,
@@ -83,11 +87,13 @@ export async function planRequestedRollback(
     describeRollbackSave(save),
     ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
     ...newer.map((name) => `loses proxroll's newer snapshot ${name}, because its storage can only return to the newest one`),
-    isStopped ? 'is stopped now, and will be started and verified' : 'is shut down, started again and verified',
+    isStopped
+      ? `is stopped now, and will be ${staysStopped ? 'started, verified and stopped again' : 'started and verified'}`
+      : 'is shut down, started again and verified',
     ...describeLaterRuns(rollback),
     ...(await describeWaitingMachines(rollback, cluster, runtime)),
   ];
-  return { machines: [{ stage, machine: title, steps, plannedWork }], skippedMachines: [] };
+  return { machines: [{ stage, machine: title, steps, plannedWork, ...(staysStopped ? { isStopped: true } : {}) }], skippedMachines: [] };
 }
 
 function describeLaterRuns(rollback: GuestRollback): readonly string[] {

@@ -130,7 +130,7 @@ function buildOperationArgv(guest: GuestFacts, how: GuestOperation, to: string):
   }
 }
 
-function buildJobArgv(guest: GuestRef, command: 'shutdown' | 'start' | 'restart'): Argv {
+export function buildJobArgv(guest: Pick<GuestRef, 'kind' | 'vmid'>, command: 'shutdown' | 'start' | 'restart'): Argv {
   if (command === 'start') return guestStartArgv(guest);
   return command === 'shutdown' ? guestShutdownArgv(guest, defaultShutdownTimeoutS) : guestRestartArgv(guest, defaultShutdownTimeoutS);
 }
