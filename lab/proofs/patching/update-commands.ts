@@ -37,7 +37,7 @@ const cases: Readonly<Record<number, UpdateCommandCase>> = {
     update: `echo "\${HOME}" >>${runsFile}; sleep 1001 & sleep 20; echo updated`,
     snapshot: true,
     boots: 1,
-    reported: /wiki\) done.*update command/,
+    reported: /wiki\) done[^()]*update command \([^)]*\) changed nothing/,
     check: [
       'ran its command once although proxroll was killed, and keeps the daemon that it started',
       `[ "$(cat ${runsFile})" = /root ] && pgrep -f '^[s]leep 1001' >/dev/null && echo ok`,
@@ -56,11 +56,19 @@ const cases: Readonly<Record<number, UpdateCommandCase>> = {
     update: `setsid sleep 1002 & trap '' TERM; seq $((300 * 1000)); echo waiting; sleep 1003`,
     snapshot: false,
     boots: 1,
-    reported: /stuck.*exceeded its time limit \(deadlines\.update\) and was stopped.*300000 \/ waiting/,
+    reported: /stuck.*made no progress within its time limit \(deadlines\.update\) and was stopped.*300000 \/ waiting/,
     check: [
       'has no process, unit or large log left of its command',
       `! pgrep -f '^[s]leep 100[23]' && ! systemctl list-units --all | grep proxroll-update && [ "$(du -sk /var/lib/proxroll-update | cut -f1)" -lt 400 ] && echo ok`,
     ],
+  },
+  140: {
+    spec: { on: 'pve1', name: 'notes', kind: 'lxc', memoryBytes },
+    update: 'cp /bin/true /usr/local/bin/notes',
+    snapshot: true,
+    boots: 1,
+    reported: /notes\) done[^()]*update command \([^)]*\)(?! changed nothing)/,
+    check: ['has its new program', '/usr/local/bin/notes && echo ok'],
   },
 };
 
