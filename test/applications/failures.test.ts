@@ -64,6 +64,16 @@ test("keeps a command's failure open while it only says that nothing was changed
   assert.deepEqual([site.commands.length, await site.listProblems()], [2, ['failure']]);
 });
 
+test("ends a command's failure that has changed nothing with its next success", async () => {
+  const guest = container('notes', { updateCommand: { exitCode: 1, unchanged: true } });
+  const site = await installSite({ 100: guest }, { update: '/root/update' });
+  await site.morning(5);
+  assert.deepEqual(await site.listProblems(), ['failure']);
+  site.getSystem(100).updateCommand = { unchanged: true };
+  await site.morning(6);
+  assert.deepEqual(await site.listProblems(), []);
+});
+
 test('holds only the project that has broken its guest, and installs the packages of that night again', async () => {
   const crashing = { exitCode: 1, breaks: ['photos-app-1'], prints: ['container photos-app-1 keeps restarting'] };
   const applications = { notes: { released: '1.1' }, photos: { released: '2.0', update: crashing }, wiki: { released: '1.1' } };

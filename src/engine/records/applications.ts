@@ -38,14 +38,16 @@ export function updateApplications(record: MachineRecord, state: RunState): Mach
       const failed = { kind: 'failed', reason: result === 'failed' ? reason : 'its machine did not work afterwards' } as const;
       // After a rollback, the owner's own command waits as a rejected version, and is due as soon as that has ended.
       if (isUndone && kind === 'command') return { ...withSetback({ ...failed, isHeld: false }), lastAttempt: undefined };
-      return withSetback({ ...failed, isHeld: hadOutage });
+      const isUntouched =
+        outcome.isUntouched === true && !hadOutage && (before.setback?.kind !== 'failed' || before.setback.isUntouched === true);
+      return withSetback({ ...failed, isHeld: hadOutage, ...(isUntouched ? { isUntouched } : {}) });
     }
     if (result === 'updated') {
       const lastUpdate = { run: state.run, atMs: lastTurn.atMs, ...omitUndefined({ from: installed, to: installedAfter }) };
       return { ...tried, lastUpdate, setback: undefined };
     }
     // An updater that finds nothing to do may only have noted the version of its failed attempt, so only a person can accept that.
-    const isAccepted = result === 'unchanged' && state.trigger !== 'timer';
+    const isAccepted = result === 'unchanged' && (state.trigger !== 'timer' || before.setback?.isUntouched === true);
     if (before.setback?.kind === 'failed' && before.setback.versions?.includes(installed ?? '') === true && !isAccepted)
       return withSetback(before.setback);
     return result === 'refused' ? withSetback({ kind: 'refused', reason, isHeld: false }) : { ...tried, setback: undefined };

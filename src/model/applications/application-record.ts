@@ -24,6 +24,8 @@ export interface ApplicationOutcome extends Omit<PlannedApplication, 'folder'> {
   readonly why?: string;
   /** The services that ran steadily before, and were down when the updater ended. */
   readonly stoppedServices?: readonly string[];
+  /** True if a failure has changed nothing and stopped nothing. */
+  readonly isUntouched?: true;
 }
 
 const setbackSchema = z.object({
@@ -35,6 +37,8 @@ const setbackSchema = z.object({
   attempts: z.number(),
   /** True if another attempt at the same version could take the application down again. */
   isHeld: z.boolean(),
+  /** True if no failure has changed anything, so that any success ends the setback. */
+  isUntouched: z.literal(true).exactOptional(),
 });
 export type ApplicationSetback = Readonly<z.infer<typeof setbackSchema>>;
 

@@ -42,6 +42,7 @@ export async function recordApplicationOutcome(step: MachineStep, ended: EndedUp
     result,
     ...omitUndefined({ installedAfter }),
     ...(result === 'failed' || result === 'refused' ? { why } : {}),
+    ...(result === 'failed' && stopped.length === 0 && hasChangedNothing(verdict, job) ? { isUntouched: true } : {}),
     ...(stopped.length === 0 ? {} : { stoppedServices: stopped.map(({ name }) => name) }),
   };
   await context.record({ type: 'application.ended', subject: step.machine, outcome });
