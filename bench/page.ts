@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -93,6 +94,14 @@ export const webPageBenchmark: Benchmark = {
         await once((await get(path)).resume(), 'end');
         answers.push({ path, ms: performance.now() - atMs, cpuMs: (await readProcessCpuMs(server.pid)) - usedMs });
       }
+      const historyAtMs = performance.now();
+      let slowestMs = 0;
+      for (let isPartial = true; isPartial; await sleep(quietMs / 30)) {
+        const atMs = performance.now();
+        isPartial = (await text(await get('/machines/node/pve2'))).includes('Reading older runs');
+        slowestMs = Math.max(slowestMs, performance.now() - atMs);
+      }
+      const historyMs = performance.now() - historyAtMs;
       const bytes = Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) * 1024;
       const peakBytes = Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1]) * 1024;
       const waitMs = computeMedian(waits);
@@ -115,6 +124,8 @@ export const webPageBenchmark: Benchmark = {
           measured: `${formatSeconds(ms)} (CPU ${formatSeconds(cpuMs)})`,
           budget: buildMaxBudget(ms, 1000, '1 s'),
         })),
+        { what: `time until a node's page lists all ${earlier} earlier runs`, measured: formatSeconds(historyMs) },
+        { what: 'its slowest answer meanwhile', measured: formatSeconds(slowestMs), budget: buildMaxBudget(slowestMs, 1000, '1 s') },
       ];
     } finally {
       server.kill();

@@ -1,4 +1,5 @@
 /** Reads the runs, plans and inventory that the web UI shows from this node's state directory. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Inventory } from '../model/inventory/inventory.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { emptyPackageSet } from '../model/packages/package-set.ts';
@@ -55,6 +56,8 @@ export interface WebUiStoredData {
   readonly fingerprint: StateFingerprint;
   /** Caches values that are expensive to render. The cache is replaced whenever the stored data changes. */
   readonly cache: RenderCache;
+  /** This one is replaced only when the inventory or the problems change, so it outlasts the events of a run. */
+  readonly inventoryCache: RenderCache;
 }
 
 export interface WebUiStore extends StateStore {
@@ -81,7 +84,7 @@ const journalTailBytes = 4096;
 /**
  * Reads the runs, plans and inventory that the web UI shows.
  *
- * @param previous - The previous result. Its unchanged parts are reused, because the web UI polls twice a second.
+ * @param previous - The previous result. Its unchanged parts are reused, because the web UI polls several times a second.
  */
 export async function readWebUiStoredData(store: WebUiStore, previous?: WebUiStoredData): Promise<WebUiStoredData> {
   const fingerprint = await readStateFingerprint(store, previous?.fingerprint);
@@ -92,15 +95,18 @@ export async function readWebUiStoredData(store: WebUiStore, previous?: WebUiSto
   const latest = name === undefined ? {} : await readDisplayedRun(store, name, previous?.run);
   const latestPlan = await readNewestFullPlan(store);
   const isNewerThanRun = latestPlan !== undefined && isPlanNewerThanRun(latestPlan, latest.run);
+  const isSameInventory = fingerprint.inventory === previous?.fingerprint.inventory;
+  const problems = await readOpenProblems(store).then(knownValue, (error: unknown) => unknownValue(String(error)));
   return addStepProgress(store, {
     ...latest,
     ...omitUndefined({ otherUnfinishedRuns: unfinished?.slice(1).map(stripRunDetails) }),
     ...(isNewerThanRun ? { planned: { ...latestPlan, digest: computePlanDigest(latestPlan.plan) } } : {}),
-    inventory: fingerprint.inventory === previous?.fingerprint.inventory ? previous.inventory : await readInventory(store),
-    problems: await readOpenProblems(store).then(knownValue, (error: unknown) => unknownValue(String(error))),
+    inventory: isSameInventory ? previous.inventory : await readInventory(store),
+    problems,
     summary: await readStoredSummary(store),
     fingerprint,
     cache: createRenderCache(),
+    inventoryCache: isSameInventory && isDeepStrictEqual(problems, previous.problems) ? previous.inventoryCache : createRenderCache(),
   });
 }
 
@@ -111,7 +117,7 @@ export function applyExpiry(stored: WebUiStoredData, nowMs: number): WebUiStored
   const isSame = <T>(a: QueryResult<T>, b: QueryResult<T>): boolean => !a.known || !b.known || a.value === b.value;
   return isSame(inventory, stored.inventory) && isSame(problems, stored.problems)
     ? stored
-    : { ...stored, inventory, problems, cache: createRenderCache() };
+    : { ...stored, inventory, problems, cache: createRenderCache(), inventoryCache: createRenderCache() };
 }
 
 function tryListUnfinishedRuns(store: StateStore): Promise<readonly RunState[] | undefined> {

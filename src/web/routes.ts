@@ -43,6 +43,7 @@ import type { WebUiUser } from './views/buttons.ts';
 import { renderHomePageContent, type HomePageSections } from './views/live-sections.ts';
 import { renderHomeSections } from './views/home.ts';
 import {
+  getSharedInventory,
   renderInventoryHeading,
   toDisplayedInventory,
   type AssessedInventory,
@@ -99,10 +100,12 @@ interface Views {
 /** The live view is rendered at least this often, so that elapsed times keep advancing. */
 const refreshIntervalMs = 2000;
 /** The state directory is polled for changes this often. */
-const pollIntervalMs = 500;
+const pollIntervalMs = 250;
 /** The live stream sends an event at least this often, because the browser treats a long silence as a lost connection. */
 const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
+/** The live streams need this long a gap in the background work to get through their many small reads. */
+const backgroundPauseMs = 40;
 const maxSummaryWaitMs = 4000;
 const summaryPollIntervalMs = 50;
 
@@ -116,15 +119,26 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   );
   const root = createRootHelperClient(dependencies);
   const serveDashboardStatus = createDashboardStatusRoute(dependencies, loadSettledViewData);
-  const readMachineHistory = createMachineHistoryReader(store);
+  const readMachineHistory = createMachineHistoryReader(store, yieldToRequests);
   const serverStartedAtMs = clock.now();
   let latest: WebUiViewData | undefined;
   let loading: Promise<unknown> = Promise.resolve();
   let cachedData: { readonly atMs: number; readonly fingerprint: StateFingerprint; readonly data: Promise<WebUiViewData> } | undefined;
   let cachedFingerprint: { readonly atMs: number; readonly fingerprint: Promise<StateFingerprint> } | undefined;
   let liveStreams = 0;
+  let pendingRequests = 0;
 
-  return async (request) => {
+  return (request) => {
+    pendingRequests += 1;
+    return handleRequest(request).finally(() => (pendingRequests -= 1));
+  };
+
+  async function yieldToRequests(): Promise<void> {
+    do await clock.sleep(backgroundPauseMs);
+    while (pendingRequests > 0);
+  }
+
+  async function handleRequest(request: WebUiRequest): Promise<WebUiResponse> {
     const { method, path } = request;
     if (method === 'GET' && path === '/style.css')
       return buildAssetResponse('text/css', `${cssColourVariables}\n${(await bundleWebAssets()).stylesheet}`);
@@ -170,7 +184,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const resource = await readRunResource(store, path, data, viewer);
     if (resource === undefined) return buildPage(404, 'Not found', viewer, notFound);
     return 'content' in resource ? buildPage(200, resource.title, viewer, resource.content, '/runs', resource.follows) : resource;
-  };
+  }
 
   async function renderMachinePage(
     machine: SummarizedRow,
@@ -202,7 +216,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     schedule?: string,
   ): Promise<{ data: WebUiViewData; inventory: DisplayedInventory; viewer: WebUiUser; views: Views }> {
     const shared = { ...common, stored: await selectPlan(common.stored, schedule) };
-    const { stored, nowMs } = shared;
+    const { stored } = shared;
     const { request, rehearsal } = root;
     const viewer = createViewer(account, stored);
     if (getClusterVisibility(account.permissions) !== 'full') {
@@ -227,10 +241,9 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const isBeforeRun = shared.isServiceActive && findUnfinishedDisplayedRun(stored) === undefined;
     const rootFacts = await root.getFacts(ticket, from, getFactsVersion(common), isBeforeRun);
     const data = { ...shared, ...omitUndefined({ rootFacts, request, rehearsal }), hasHelperFailed: root.hasFailed };
-    const version = JSON.stringify([Math.floor(nowMs / 60_000), data.isServiceActive, data.summary ?? rootFacts?.timer]);
     return {
       data,
-      inventory: common.stored.cache('inventory', version, () => toDisplayedInventory(data)),
+      inventory: getSharedInventory(data),
       viewer,
       views: {
         home: renderHomeSections,
@@ -454,7 +467,7 @@ function renderPackages(
   inventory: DisplayedInventory,
 ): SafeHtml | undefined {
   if (!inventory.known) return renderInventoryHeading(inventory, nowMs, emptyHtml);
-  const packages = stored.cache('packages', Math.floor(nowMs / 60_000), () => groupUpdatesByPackage(inventory.value.rows));
+  const packages = stored.inventoryCache('packages', Math.floor(nowMs / 60_000), () => groupUpdatesByPackage(inventory.value.rows));
   if (path === '/packages') return renderPackagesView(inventory.value, packages, parsePackageSelection(query), nowMs);
   const pending = packages.find((other) => getPackageDetailsPath(other) === path);
   return pending && renderPackageDetails(pending, nowMs);

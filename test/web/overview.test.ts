@@ -1,6 +1,7 @@
 /** Tests what the overview says about pending updates, and which buttons it offers. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { inventoryPath, writeInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { savePlanByDigest } from '../../src/engine/approval/saved-plans.ts';
 import type { Inventory } from '../../src/model/inventory/inventory.ts';
@@ -294,6 +295,26 @@ test('does not list its own node as down once it has booted again', async (conte
   }
   const beforeReboot = await open(context, { sinceMs: -60_000 }, story);
   assert.match(await beforeReboot.getText(), /Running .* Down now pve2 .* This page runs on pve2/);
+});
+
+test("a node's page does not wait for large journals, and lists their runs once they are read", async (context) => {
+  const page = await open(context);
+  await page.saveInventory();
+  const [[, began], ...rest] = untilFinished as readonly [TimedEvent, ...TimedEvent[]];
+  const large = { ...began, run: '20261115-0400-aaaa', version: 'x'.repeat(1_100_000) };
+  await writeRun(page.store, toJournalEntries([[0, large], ...rest]));
+  let html = await page.getHtml('/machines/node/pve2');
+  assert.match(html, /runs\/20261122-0400-3fa9[^]*Reading older runs/);
+  while (html.includes('Reading older runs')) html = await sleep(100).then(() => page.getHtml('/machines/node/pve2'));
+  assert.match(html, /runs\/20261122-0400-3fa9[^]*runs\/20261115-0400-aaaa/);
+});
+
+test('says so if the root helper does not answer, and shows the next run once it does', async (context) => {
+  const refusals = [{ refused: 'it is busy', advice: '' }];
+  const page = await open(context, { readFacts: () => refusals.shift() ?? { facts: { holds: [], nextRunAtMs: sunday } } });
+  assert.match(await page.getText(), /Next run Unknown The schedule cannot be read, and this page keeps trying/);
+  page.skip(15_000);
+  assert.match(await page.getText(), /Next run Sun 04:00/);
 });
 
 test('links from a report back to its run', async (context) => {

@@ -31,6 +31,8 @@ interface Options {
   readonly guests?: typeof defaultGuests;
   readonly answer?: (request: WebUiActionRequest) => WebUiActionResult;
   readonly root?: WebUiRootOnlyData;
+  /** Replaces `root` for a root helper that fails. */
+  readonly readFacts?: () => WebUiActionResult;
   /** Whether the service works on the run. */
   readonly isServiceActive?: boolean;
   /** How long the last entry is ago. */
@@ -79,7 +81,7 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
     secret: 'secret',
     sendAction: (request) => {
       helperCalls += 1;
-      if (request.wish.wish === 'facts') return Promise.resolve({ facts: options.root ?? { holds: [] } });
+      if (request.wish.wish === 'facts') return Promise.resolve(options.readFacts?.() ?? { facts: options.root ?? { holds: [] } });
       if (request.wish.wish === 'resources') return Promise.resolve({ resources: { nodes, guests } });
       if (request.wish.wish === 'approval-needed') return Promise.resolve({ isApprovalNeeded: options.root?.requiresApproval === true });
       asked.push(request);

@@ -128,9 +128,37 @@ export interface ParsedJournal {
 }
 
 export function parseJournal(run: string, text: string): ParsedJournal {
-  const end = text.lastIndexOf('\n') + 1;
-  const lastRead = parseCache.byRun.get(run);
+  const { byRun, size } = parseCache;
+  const lastRead = byRun.get(run);
   const cached = lastRead !== undefined && text.slice(0, lastRead.text.length) === lastRead.text ? lastRead : undefined;
+  const prefix = parseFurtherLines(run, text, cached);
+  byRun.delete(run);
+  byRun.set(run, prefix);
+  for (const older of [...byRun.keys()].slice(0, -size)) byRun.delete(older);
+  const { text: parsedText, ...parsed } = prefix;
+  return { ...parsed, tornBytes: text.length - parsedText.length };
+}
+
+const bytesPerSlice = 100_000;
+
+/**
+ * Parses a journal in slices, so that a server can answer requests in between. The cached journal stays.
+ *
+ * @throws JournalDamagedError
+ */
+export async function parseJournalInSlices(run: string, text: string, pause: () => Promise<void>): Promise<RunState> {
+  let prefix: ParsedPrefix | undefined;
+  for (let end = text.indexOf('\n', bytesPerSlice); end >= 0; end = text.indexOf('\n', end + bytesPerSlice)) {
+    prefix = parseFurtherLines(run, text.slice(0, end + 1), prefix);
+    await pause();
+  }
+  return parseFurtherLines(run, text, prefix).state;
+}
+
+type ParsedPrefix = Omit<ParsedJournal, 'tornBytes'> & { readonly text: string };
+
+function parseFurtherLines(run: string, text: string, cached: ParsedPrefix | undefined): ParsedPrefix {
+  const end = text.lastIndexOf('\n') + 1;
   const entries: JournalEntry[] = [...(cached?.entries ?? [])];
   let state = cached?.state;
   const reduce = createJournalReducer(state);
@@ -154,15 +182,11 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     lastHash = hashLine(line);
   }
   if (state === undefined) throw new JournalDamagedError(run, 'it has no first entry');
-  const { byRun, size } = parseCache;
-  byRun.delete(run);
-  byRun.set(run, { text: text.slice(0, end), state, entries, lastHash, upgrade });
-  for (const older of [...byRun.keys()].slice(0, -size)) byRun.delete(older);
-  return { state, entries, lastHash, upgrade, tornBytes: text.length - end };
+  return { text: text.slice(0, end), state, entries, lastHash, upgrade };
 }
 
 /** The last parse result is cached, because a process reads the same journal repeatedly and a journal only grows. */
-const parseCache = { size: 1, byRun: new Map<string, Omit<ParsedJournal, 'tornBytes'> & { readonly text: string }>() };
+const parseCache = { size: 1, byRun: new Map<string, ParsedPrefix>() };
 
 /** Trades memory for time. A simulation of many runs in one process would otherwise parse the earlier ones again for each. */
 export function setJournalCacheSize(journals: number): void {

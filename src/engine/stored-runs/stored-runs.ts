@@ -58,7 +58,8 @@ export async function listRuns(store: StateStore): Promise<readonly string[]> {
   const names = (await listRunFolders(store)).map(({ run }) => run);
   const begun: string[] = [];
   for (const run of names.slice(-maxRecentRunsToInspect)) {
-    const text = await store.readPart(getJournalPath(run), 'beginning', partialReadBytes);
+    const isLastLineComplete = (await store.readPart(getJournalPath(run), 'end', 1)) === '\n';
+    const text = isLastLineComplete ? '\n' : await store.readPart(getJournalPath(run), 'beginning', partialReadBytes);
     // Only the start of the journal was read. On a large cluster, the first line holds so many check results that it may not fit in that
     // part.
     if (text !== undefined && (text.includes('\n') || text.length >= partialReadBytes / 4)) begun.push(run);
@@ -68,6 +69,7 @@ export async function listRuns(store: StateStore): Promise<readonly string[]> {
 
 /** A journal can be tens of megabytes, so only this much is read when its first or last line is enough. */
 const partialReadBytes = 256 * 1024;
+const usualLineBytes = 4096;
 
 /** Checks whether the journal's last line ends the run. If the result is false, the caller must read the whole journal to be sure. */
 async function endsWithFinalEvent(store: StateStore, run: string): Promise<boolean> {
@@ -77,7 +79,9 @@ async function endsWithFinalEvent(store: StateStore, run: string): Promise<boole
 
 /** Returns `undefined` if the last line is incomplete, damaged or very long. */
 async function readLastEvent(store: StateStore, run: string): Promise<{ readonly type?: unknown } | undefined> {
-  const text = (await store.readPart(getJournalPath(run), 'end', partialReadBytes)) ?? '';
+  const readEnd = async (bytes: number) => (await store.readPart(getJournalPath(run), 'end', bytes)) ?? '';
+  const usualEnd = await readEnd(usualLineBytes);
+  const text = usualEnd.slice(0, -1).includes('\n') ? usualEnd : await readEnd(partialReadBytes);
   const last = text.slice(text.lastIndexOf('\n', text.length - 2) + 1);
   if (!last.startsWith('{"v":') || !last.endsWith('}\n')) return undefined;
   try {

@@ -72,7 +72,7 @@ const verdictsByState: Readonly<Partial<Record<SiteState, Pick<SiteVerdict, 'lev
 };
 
 /** The failures of an ended run count only while they are open problems. */
-function classifyRun(run: RunState): SiteState {
+export function classifyRun(run: RunState): SiteState {
   const outcome = getRunOutcome(run);
   if (outcome === 'paused') return pausedRunNeedsOperator(run) ? 'paused' : 'waiting';
   return outcome === 'running' || outcome === 'interrupted' || outcome === 'drained' ? outcome : 'ok';

@@ -16,7 +16,7 @@ import { toSentenceCase } from '../sentence-case.ts';
 import { buildTableUrl } from '../../table-selection.ts';
 import { formatAge, formatRoughDuration, renderHeading, renderNote, renderTiles, type Tile, type Tone } from '../components.ts';
 import { compareUrgency, isLeftAlone, type AttentionLevel, type SummarizedRow } from '../../../model/inventory/machine-summary.ts';
-import { decideAttention, type SiteAttention } from '../../../report/status/attention.ts';
+import { classifyRun, decideAttention, type SiteAttention } from '../../../report/status/attention.ts';
 import type { SiteVerdict } from '../../../report/updates/verdict.ts';
 import { collectAttentionFacts, restrictAttentionFacts } from '../../attention-facts.ts';
 import type { WebAccount } from '../../auth/login.ts';
@@ -37,6 +37,14 @@ export interface AssessedInventory extends InventoryAssessment, Omit<Inventory, 
 }
 
 export type DisplayedInventory = QueryResult<AssessedInventory> & { readonly attention: SiteAttention };
+
+/** Judging a thousand machines is slow, so the accounts that see all of them share the result until something that it rests on changes. */
+export function getSharedInventory(data: WebUiViewData): DisplayedInventory {
+  const { runs, timer, hasOrphanedDrain } = collectAttentionFacts(data);
+  const runStates = runs?.map((run) => [classifyRun(run), run.manualNode]);
+  const version = JSON.stringify([Math.floor(data.nowMs / 60_000), runStates, timer, hasOrphanedDrain]);
+  return data.stored.inventoryCache('inventory', version, () => toDisplayedInventory(data));
+}
 
 /** @param restrictedTo - An account that may see only part of the cluster. */
 export function toDisplayedInventory(data: WebUiViewData, restrictedTo?: WebAccount): DisplayedInventory {
