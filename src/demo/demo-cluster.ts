@@ -35,6 +35,12 @@ function container(name: string, on: string, inside: OsSpec): GuestSpec {
 
 const debian10 = 'PRETTY_NAME="Debian GNU/Linux 10 (buster)"\nID=debian\nVERSION_ID="10"\nVERSION_CODENAME=buster\n';
 
+/** The application is made up, like the shop's. */
+function gallery(installed: string, released: string): GuestSpec {
+  const inside = { services: ['gallery.service'], applications: { gallery: { installed, released } } };
+  return { ...container('gallery', 'pve1', inside), tags: ['community-script'] };
+}
+
 const world: WorldSpec = {
   name: 'prod',
   nodes: {
@@ -59,12 +65,15 @@ const world: WorldSpec = {
     122: container('wiki', 'pve1', { files: { '/etc/os-release': debian10 } }),
     123: container('git', 'pve4', {}),
     124: container('shop', 'pve1', shopSystem),
+    125: gallery('1.8.2', '1.9.0'),
   },
   machines: {
     '192.0.2.5': { name: 'nas', pending: [tzdata] },
     '192.0.2.6': { name: 'offsite', off: true },
   },
 };
+
+export const lastWeeksWorld: WorldSpec = { ...world, guests: { ...world.guests, 125: gallery('1.8.1', '1.8.2') } };
 
 export const demoCluster = {
   world,
@@ -83,6 +92,7 @@ export const demoCluster = {
         122: 'wiki',
         123: 'git',
         shop: { snapshot: true },
+        gallery: { snapshot: true, applications: 'update' },
       },
     },
     machines: { nas: { kind: 'linux', host: '192.0.2.5' }, offsite: { kind: 'linux', host: '192.0.2.6' } },

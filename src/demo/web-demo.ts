@@ -13,7 +13,7 @@ import { buildHtmlResponse, type WebUiRequest, type WebUiResponse } from '../web
 import { parseWebUiActionResult, type WebUiActionRequest } from '../web/page-actions.ts';
 import { createWebUiRequestHandler } from '../web/routes.ts';
 import { renderPageLayout } from '../web/views/layout.ts';
-import { backdateInventory, demoCluster, getNextSundayRunMs } from './demo-cluster.ts';
+import { backdateInventory, demoCluster, getNextSundayRunMs, lastWeeksWorld } from './demo-cluster.ts';
 import { demoProxmoxApi, withDemoLogin } from './demo-login.ts';
 import { SimulatedNode, type SimulatedNodeOptions } from './simulated-node.ts';
 
@@ -77,7 +77,7 @@ export async function startWebDemo({ seed, speed, version, clock, onError }: Web
     sendAction,
     isServiceActive: () => Promise.resolve(node.isServiceActive),
     banner:
-      'Demo: this cluster is simulated. Start a run: an update will break “shop”, and proxroll will roll it back. Then try to roll “dns” back.',
+      'Demo: this cluster is simulated. Start a run: it will update the application in “gallery”, and roll “shop” back when an update breaks it. Then try to roll “dns” back.',
   });
   return {
     handleRequest: withDemoLogin((request) =>
@@ -101,6 +101,7 @@ function buildManualNotice(): WebUiResponse {
 async function prepareNode(options: SimulatedNodeOptions, realClock: Clock): Promise<SimulatedNode> {
   const lastSunday = new SimulatedNode({
     ...options,
+    world: lastWeeksWorld,
     seed: options.seed + 1,
     startMs: getNextSundayRunMs(options.startMs - 3_600_000) - weekMs,
   });

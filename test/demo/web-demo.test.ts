@@ -28,6 +28,11 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
       assert.match(text, new RegExp(`(node|on pve\\d|external machine) ${status} `));
   });
 
+  test("shows an application's pending update, and the one of last week", async () => {
+    const text = getPageText((await send('GET', '/machines/guest/125', { host: 'localhost:1234' })).body);
+    assert.match(text, /gallery community script 1\.8\.2 updated .* ago 1\.9\.0 the next run updates it .* gallery 1\.8\.1 → 1\.8\.2/i);
+  });
+
   test('does not send its visitor to a Proxmox VE that does not exist for the manual', async () => {
     const { status, body } = await send('GET', '/manual', { host: 'localhost:1234' });
     assert.equal(status, 200);
@@ -86,6 +91,9 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
       await tab.getByText('shop was rolled back and works').first().waitFor();
       await tab.locator('.inventory tr', { hasText: /^pve2 nodeUp to date/ }).waitFor();
       assert.deepEqual((await runAxe(tab)).violations, []);
+      await tab.getByRole('link', { name: 'gallery', exact: true }).click();
+      await tab.locator('tr', { hasText: /^gallery community script\s*1\.9\.0 updated .*Up to date/s }).waitFor();
+      await tab.goBack();
       await tab.getByRole('link', { name: 'dns', exact: true }).click();
       await press('Plan a rollback');
       await tab.getByText('Roll back…').click();

@@ -208,7 +208,8 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   if (reading.rejectedVersions !== undefined) return finish('rejected-version', current);
   if (current.needsRestart) return finish('restart-needed', current);
   if (reading.kernelPin !== undefined) return finish('kernel-pinned', current);
-  if (counts.pending > 0) return finish('updates', current);
+  const hasOutdatedApplication = row.applications?.some(({ isManaged, available }) => isManaged && available.state === 'outdated');
+  if (counts.pending > 0 || hasOutdatedApplication === true) return finish('updates', current);
   if (!row.enrolled) return finish('not-enrolled', current);
   if (row.drainedSinceMs !== undefined) return finish('drained', current);
   return finish(row.skipReason === undefined ? 'up-to-date' : 'skipped', current);
