@@ -204,6 +204,9 @@ test("a machine's page survives a reload, and Back returns to the filtered table
     await tab.reload();
     await waitForText(tab, 'tr', /^dovecot CVE-2026-2222/);
     assert.deepEqual((await runAxe(tab)).violations, []);
+    await tab.setViewportSize({ width: 390, height: 664 });
+    const [back, name] = [await tab.getByRole('link', { name: '← Overview' }).boundingBox(), await tab.locator('h1').boundingBox()];
+    assert.ok(back && name && back.y + back.height <= name.y, "the way back covers the machine's name");
     await tab.goBack();
     await waitForRows(tab, 'mail');
   });

@@ -17,7 +17,10 @@ export async function verifyOutsideChanges(cluster: LabCluster): Promise<readonl
     const text = getPageText((await read()) ?? '');
     verdicts.push(createVerdict(`the next request shows this on ${node}: ${script}`, findMissingText(text, wanted)));
   };
-  const edit = `printf '[Timer]\\nOnCalendar=\\nOnCalendar=Sat 05:06\\n' >/root/later.conf; EDITOR='cp /root/later.conf' script -qec 'systemctl edit proxroll.timer' /dev/null`;
+  // systemd may pass a line number before the file, and opens an editor only on a terminal.
+  const editor = `for file; do :; done; printf "[Timer]\\nOnCalendar=\\nOnCalendar=Sat 05:06\\n" >"$file"`;
+  await runAsOperatorOrThrow(cluster, `cat >/root/editor <<'EOF'\n${editor}\nEOF`);
+  const edit = "EDITOR='sh /root/editor' script -qec 'systemctl edit proxroll.timer' /dev/null";
   await expect('systemctl start proxroll.timer', () => bob.open('/'), /Next run: .*04:00/);
   await expect(edit, () => anna.open('/'), /Next run: [^.]*05:06/);
   await expect('echo stocktaking >/etc/proxroll/maintenance', () => anna.open('/'), /the cluster is on hold.*stocktaking/i);
