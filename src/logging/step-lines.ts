@@ -48,7 +48,9 @@ function addReason(activity: string, why: string): string {
 
 export function describePartialResult(result: PartialStepResult): string {
   if (result.effect === 'went-down') return 'it went down';
-  return result.effect === 'none' ? 'it had no effect' : `${pluralize(result.installed.changes.length, 'package')} installed`;
+  if (result.effect === 'none') return 'it had no effect';
+  const unconfigured = result.unconfigured === undefined ? '' : `, ${result.unconfigured.length} of them not configured`;
+  return `${pluralize(result.installed.changes.length, 'package')} installed${unconfigured}`;
 }
 
 /** Puts a detail in parentheses after a space, or returns an empty string if there is none. */

@@ -47,6 +47,17 @@ test('a cancelled drain reports both restarts of a container that the HA manager
   );
 });
 
+test('a run that is cancelled in a drain has ended its HA maintenance itself, and its report names who cancelled', async () => {
+  const program = await createProgram({ due: ['pve2'], guests: { 102: { ha: { state: 'started' } } } });
+  const isDraining = new Promise<void>((resolve) => program.world.log.listen(({ event }) => void (event.type === 'ha.move' && resolve())));
+  await program.runsUntil(['run', '--service'], isDraining);
+  program.caller = 'anna';
+  await program.calls(['cancel']);
+  const report = await read(program, 'report', '--verbose');
+  assert.match(report, /cancelled by anna .* pve2 is in HA maintenance \d\d:\d\d \d\d:\d\d/);
+  assert.doesNotMatch(report, /somebody else/);
+});
+
 test('no view says that a refused reboot has begun, or that an HA maintenance which somebody has ended is in place', async () => {
   const receivers = { owner: { kind: 'mail', to: ['root'], about: ['reboot', 'paused'] } };
   const program = await createProgram({ due: ['pve2'], guests: { 102: { ha: { state: 'started' } } } }, { receivers });

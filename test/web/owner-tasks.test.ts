@@ -192,6 +192,11 @@ test("a failed upgrade shows its warning and its changes, and the run's page kee
     await site.read(runPath),
     /pve2 may need repair after its update.* Do not reboot the node .* Log: upgrade-pve2\.log Cancelled by anna@pam/,
   );
+  assert.match((await site.get(`${runPath}/report`)).body, /Cancelled by anna@pam/);
+  assert.match(
+    await site.read(`${runPath}/report`),
+    /only 1 package installed, 1 unpacked but not configured.* qemu-server not configured/,
+  );
   assert.match(await site.read('/machines/node/pve2'), /History .* (Failed|Not verified)/);
 
   const logPath = findLink((await site.get(runPath)).body, /[^"]*\.log/);

@@ -54,7 +54,7 @@ function compareReboots(report: ReportClaims, { caused, happened }: RunEffects['
 /** A run that cannot read a machine whose upgrade has failed cannot count its packages, and must say so. */
 function comparePackages(report: ReportClaims, { packages: { caused, happened }, getFinalVersion }: RunEffects): readonly string[] {
   const { installed, totals } = report;
-  const count = [...installed.values()].flat().length;
+  const count = [...installed.values()].flat().filter(({ isUnconfigured }) => isUnconfigured !== true).length;
   const describe = (names: readonly string[], text: string): readonly string[] =>
     names.length === 0 ? [] : [`${text}: ${names.slice(0, 3).join(', ')}${names.length > 3 ? ', ...' : ''}`];
   return [

@@ -6,6 +6,7 @@ interface ListedPackage {
   readonly name: string;
   /** The version that it has replaced, unless it is new. */
   readonly from: string | undefined;
+  readonly isUnconfigured?: boolean;
 }
 
 export interface ReportClaims {
@@ -50,8 +51,8 @@ function readInstalledPackages(lines: readonly string[]): ReportClaims['installe
     const [, machines, state] = /^ {2}(\S.*): \d+ packages? (installed|planned)/.exec(line) ?? [];
     if (machines !== undefined) packages = [];
     if (state === 'installed') for (const machine of machines?.split(', ') ?? []) installed.set(machine, packages);
-    const [, name, from] = /^ {4}(\S+)(?: security)?;? +(?:(\S+) \u2192|new,) /.exec(line) ?? [];
-    if (name !== undefined) packages.push({ name, from });
+    const [, name, tag, from] = /^ {4}(\S+)(?: security)?( not configured)?;? +(?:(\S+) \u2192|new,) /.exec(line) ?? [];
+    if (name !== undefined) packages.push({ name, from, isUnconfigured: tag !== undefined });
   }
   return installed;
 }

@@ -181,7 +181,12 @@ function reduceEvent(
     case 'step.abandoned':
       if (event.effect === 'none') updateRunningStep(steps, event.step, { held: 'until-resumed', wasInterrupted: undefined });
       else if (event.effect === 'went-down') updateRunningStep(steps, event.step, { wentDown: true });
-      else updateRunningStep(steps, event.step, { held: undefined, installed: event.installed });
+      else
+        updateRunningStep(steps, event.step, {
+          held: undefined,
+          installed: event.installed,
+          ...omitUndefined({ unconfigured: event.unconfigured }),
+        });
       return {};
     case 'ha.moved': {
       const { type, ...move } = event;

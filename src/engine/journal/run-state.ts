@@ -169,6 +169,8 @@ export type StepState =
       readonly wasInterrupted?: true | undefined;
       /** The packages that an upgrade had installed when the run gave up on it. */
       readonly installed?: PackageSet;
+      /** Those of them that were only unpacked. */
+      readonly unconfigured?: readonly string[];
       /** True for a restart whose guest has gone down and not come back. */
       readonly wentDown?: true;
     } & StepStateBase)

@@ -10,10 +10,14 @@ import { getEffectiveStepStatus, type RunState, type StepState } from '../journa
 import { packageUpgradeStepNames } from '../../model/packages/package-manager.ts';
 import type { StepRole, MachineStepName } from '../../model/plan/machine-steps.ts';
 
-export type InstalledPackages =
+export type InstalledPackages = {
+  /** The packages of the set that a failed upgrade has unpacked, but not configured. */
+  readonly unconfigured?: readonly string[] | undefined;
+} & (
   | { readonly extent: 'all' | 'part'; readonly set: PackageSet }
   /** `unknown` means that an upgrade has begun, and that the run has not seen how far it got. */
-  | { readonly extent: 'none' | 'unknown'; readonly set: typeof emptyPackageSet };
+  | { readonly extent: 'none' | 'unknown'; readonly set: typeof emptyPackageSet }
+);
 
 function findStep({ steps, droppedSteps }: RunState, machine: string, ...names: readonly MachineStepName[]): StepState | undefined {
   return [...steps.values(), ...droppedSteps].find(
@@ -59,9 +63,14 @@ export function getInstalledPackages(machine: string, state: RunState): Installe
     const admitted = isMachineStep(upgrade.step) ? state.plan?.machines?.find(({ machine: title }) => title === machine)?.set : undefined;
     return { extent: 'all', set: withAddedPackages(admitted ?? planned, machine, state) };
   }
-  if (upgrade.status === 'in-flight' && upgrade.installed !== undefined) return { extent: 'part', set: upgrade.installed };
+  if (upgrade.status === 'in-flight' && upgrade.installed !== undefined)
+    return { extent: 'part', set: upgrade.installed, unconfigured: upgrade.unconfigured };
   if (getEffectiveStepStatus(upgrade) === 'waiting') return getPackagesOfEarlierAttempts(machine, state);
   return { extent: 'unknown', set: emptyPackageSet };
+}
+
+export function countConfiguredPackages({ set, unconfigured = [] }: InstalledPackages): number {
+  return set.changes.length - unconfigured.length;
 }
 
 /** An interrupted upgrade may have installed packages, although its step has since been planned again or dropped. */

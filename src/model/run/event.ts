@@ -403,7 +403,8 @@ export type RunEvent =
 export type PartialStepResult =
   | { readonly effect: 'none' }
   | { readonly effect: 'went-down' }
-  | { readonly effect: 'partial'; readonly installed: PackageSet };
+  /** `unconfigured` names those of them whose new files are in place, but which are not configured. */
+  | { readonly effect: 'partial'; readonly installed: PackageSet; readonly unconfigured?: readonly string[] };
 
 /** A node or machine that a cancelled run leaves failed, rolled back or partly patched. `left` describes its state and what remains to do. */
 export interface UnfinishedMachine extends TurnNotes {

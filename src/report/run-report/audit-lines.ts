@@ -13,11 +13,17 @@ export function getRunAudit({ by, reason, isDirectStart, approval }: RunState): 
 }
 
 /** The user who started the run and the time are part of the run's headline, so these lines only add to it. */
-export function listAuditLines({ startReason, isDirectStart, approval }: RunAudit): readonly string[] {
+export function listAuditLines({
+  startReason,
+  isDirectStart,
+  approval,
+  cancelledBy,
+}: RunAudit & { readonly cancelledBy?: string }): readonly string[] {
   return [
     ...(isDirectStart === true ? ['started with systemctl start, which does not record the user'] : []),
     ...(startReason === undefined ? [] : [`reason: ${startReason}`]),
     ...(approval === undefined ? [] : [describeApproval(approval)]),
+    ...(cancelledBy === undefined ? [] : [`cancelled by ${cancelledBy}`]),
   ];
 }
 

@@ -51,6 +51,7 @@ export interface RunReport extends RunAudit, GuestIdentities {
   readonly version: string;
   readonly phase: RunState['phase'];
   readonly outcome: RunOutcome;
+  readonly cancelledBy?: string;
   readonly changed: boolean;
   readonly machines: readonly NamedMachineOutcome[];
   /** A one-line summary of the outcome. */
@@ -118,6 +119,8 @@ export interface RunTotals {
 
 export interface PackageReport extends PackageChange {
   readonly security: boolean;
+  /** True if a failed upgrade has only unpacked it. It does not count as installed. */
+  readonly isUnconfigured?: true;
 }
 
 export interface NodeReport extends Pick<
@@ -192,7 +195,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     headline: state.phase === 'paused' ? formatRunOutcome(state) : formatRunHeadline(state),
     only: state.only,
     ...getRunAudit(state),
-    ...omitUndefined({ settings: state.settings }),
+    ...omitUndefined({ settings: state.settings, cancelledBy: findWhoCancelled(state, entries) }),
     beganAtMs: state.beganAtMs,
     lastAtMs: state.lastAtMs,
     workedMs: getDurationExcludingPausesMs(state.beganAtMs, state.lastAtMs, state.pauses),
@@ -207,7 +210,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     totals: {
       nodesDone: nodes.filter((node) => node.status === 'done').length,
       ...countInstalledPackagesAndReboots(state),
-      security: installed.filter((change) => change.security).length,
+      security: installed.filter((change) => change.security && change.isUnconfigured !== true).length,
       guestsMoved: guests.filter((guest) => guest.operations.some(isMove)).length,
       guestsInterrupted: guests.filter(wasGuestInterrupted).length,
       movedBytes: computeMigrationTotals(state).bytes,
@@ -232,6 +235,11 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     lost: findRunDelays(state, spans, guests, earlierRuns),
     learnedFrom: earlierRuns.filter(({ manualNode }) => manualNode === undefined).length,
   };
+}
+
+function findWhoCancelled(state: RunState, entries: readonly JournalEntry[]): string | undefined {
+  const last = entries.at(-1)?.event;
+  return last?.type === 'run.abandoned' && getRunOutcome(state) === 'cancelled' ? last.by : undefined;
 }
 
 function isMove(entry: GuestHistory['operations'][number]): boolean {
@@ -271,7 +279,11 @@ function buildNodeReport(
     ...omitUndefined({ beganAtMs: row.beganAtMs, endedAtMs: row.done?.atMs, tookMs: row.tookMs }),
     spans,
     packagesAre: isInstalled ? 'installed' : 'planned',
-    packages: (set?.changes ?? []).map((change) => ({ ...change, security: isSecurityUpdate(change) })),
+    packages: (set?.changes ?? []).map((change) => ({
+      ...change,
+      security: isSecurityUpdate(change),
+      ...(installed.unconfigured?.includes(change.name) === true && { isUnconfigured: true }),
+    })),
     removed: set?.removals ?? [],
     keptBack: set?.keptBack ?? [],
     ...omitUndefined({ kernelBefore: before?.kernel, kernelAfter: restart?.kernel, reboot: restart && toRebootReport(restart) }),

@@ -228,10 +228,11 @@ function groupByPackageSet(nodes: readonly NodeReport[]): readonly Group[] {
 function buildPackagesTable(group: Group): ReportTable {
   const [{ packages, packagesAre, removed, keptBack }] = group;
   const names = group.map(({ machine }) => machine).join(', ');
-  const security = packages.filter((change) => change.security).length;
+  const counted = packages.filter(({ isUnconfigured }) => isUnconfigured !== true);
+  const [security, unconfigured] = [counted.filter((change) => change.security).length, packages.length - counted.length];
   return {
     caption: `Packages ${packagesAre} on ${names}`,
-    summary: `${names}: ${pluralize(packages.length, 'package')} ${packagesAre}${security === 0 ? '' : `, ${security} of them security`}`,
+    summary: `${names}: ${pluralize(counted.length, 'package')} ${packagesAre}${security === 0 ? '' : `, ${security} of them security`}${unconfigured === 0 ? '' : `, ${unconfigured} unpacked but not configured`}`,
     isFolded: packagesAre !== 'installed' || packages.length > maxUnfoldedRows,
     columns: [{ title: 'Package' }, { title: 'Version' }, { title: 'From' }],
     rows: [...packages]
@@ -244,9 +245,13 @@ function buildPackagesTable(group: Group): ReportTable {
   };
 }
 
-function buildPackageRow({ name, from, to, origin, security }: PackageReport): readonly ReportCell[] {
+function buildPackageRow({ name, from, to, origin, security, isUnconfigured }: PackageReport): readonly ReportCell[] {
+  const tags: readonly StyledText[] = [
+    ...(security ? [{ text: 'security', as: 'warn' } as const] : []),
+    ...(isUnconfigured ? [{ text: 'not configured', as: 'bad' } as const] : []),
+  ];
   return [
-    security ? [name, { text: 'security', as: 'warn' }] : name,
+    tags.length === 0 ? name : [name, ...tags],
     [{ text: from === undefined ? `new, ${to}` : `${from} → ${to}`, as: 'code' }],
     origin,
   ];

@@ -37,7 +37,14 @@ import { formatRollbackTarget } from '../../model/run/rollback.ts';
 import { getRunOutcome, getTurnOutcome, wasReturnedToService, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
 import type { MachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import { describeTargets, formatRunScope } from '../../model/plan/targets.ts';
-import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/turns/machine-changes.ts';
+import {
+  countConfiguredPackages,
+  getInstalledPackages,
+  type InstalledPackages,
+  getRestartStatus,
+  listRebootedMachines,
+  wasRolledBack,
+} from '../../engine/turns/machine-changes.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 import { judgeTurn } from '../../engine/outcome/turn-result.ts';
 import { formatGuestRollbackTarget } from '../../model/run/guest-rollback.ts';
@@ -159,12 +166,18 @@ function describeAppliedChanges(
 /** Returns `12 packages installed, restarted`, or an empty string if the machine is as it was. The notes of a rollback say the rest. */
 function describeChangesOfFailedTurn({ machine, stage }: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): string {
   if (stage === undefined || wasRolledBack(machine, state)) return '';
-  const { extent, set } = getInstalledPackages(machine, state);
+  const installed = getInstalledPackages(machine, state);
   return [
-    ...(extent === 'unknown' ? ['packages may be partly installed'] : []),
-    ...(set.changes.length === 0 ? [] : [`${pluralize(set.changes.length, 'package')} installed`]),
+    ...(installed.extent === 'unknown' ? ['packages may be partly installed'] : []),
+    ...(installed.set.changes.length === 0 ? [] : [describeInstalledPackages(installed)]),
     ...{ done: ['restarted'], 'in-flight': ['restart not completed'], waiting: [] }[getRestartStatus(machine, state)],
   ].join(', ');
+}
+
+function describeInstalledPackages(installed: InstalledPackages): string {
+  const [configured, unconfigured] = [countConfiguredPackages(installed), installed.unconfigured?.length ?? 0];
+  if (configured === 0 && unconfigured > 0) return `${pluralize(unconfigured, 'package')} unpacked but not configured`;
+  return `${pluralize(configured, 'package')} installed${unconfigured === 0 ? '' : `, ${unconfigured} unpacked but not configured`}`;
 }
 
 /** Describes the state of the upgrade and the reboot on a machine that the run has not finished. */
@@ -179,7 +192,7 @@ function listPartialChanges({ machine, stage = 'pve', steps }: MachineStatusRow,
       : [
           {
             all: 'packages installed',
-            part: `only ${pluralize(upgrade.set.changes.length, 'package')} installed`,
+            part: `${countConfiguredPackages(upgrade) === 0 ? '' : 'only '}${describeInstalledPackages(upgrade)}`,
             unknown: phase === 'running' ? 'installing packages' : 'packages may be partly installed',
             none: 'packages unchanged',
           }[upgrade.extent],
@@ -242,7 +255,7 @@ export function chooseNodeOrMachineLabel(all: readonly StagedMachine[]): 'machin
 /** Counts the installed packages and the reboots so far, including those on machines that failed later. */
 export function countInstalledPackagesAndReboots(state: RunState): { readonly packages: number; readonly reboots: number } {
   const machines = new Set([...state.steps.values(), ...state.droppedSteps].map(({ step }) => step.machine));
-  const packages = [...machines].reduce((sum, machine) => sum + getInstalledPackages(machine, state).set.changes.length, 0);
+  const packages = [...machines].reduce((sum, machine) => sum + countConfiguredPackages(getInstalledPackages(machine, state)), 0);
   return { packages, reboots: listRebootedMachines(state).length };
 }
 

@@ -1,5 +1,5 @@
 /** Reads which packages an upgrade has installed before it failed or was given up. */
-import { dpkgAuditQuery, installedPackagesQuery, wasDpkgBusyDuringAudit } from '../../clients/apt/dpkg.ts';
+import { dpkgAuditQuery, installedPackagesQuery, listHalfInstalledPackages, wasDpkgBusyDuringAudit } from '../../clients/apt/dpkg.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import { upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
@@ -9,7 +9,7 @@ import { readSystemdJobState } from './systemd-job.ts';
 import { withAddedPackages } from '../../engine/turns/machine-changes.ts';
 
 /**
- * Returns `undefined` while the upgrade is still running. A package whose new files are in place counts, even if it is not configured.
+ * Returns `undefined` while the upgrade is still running. An unconfigured package is listed too, because its new files are in place.
  *
  * @throws ShellError, CommandFailedError
  */
@@ -26,5 +26,7 @@ export async function readPartialAptUpgrade(
   const changes = set.changes.filter((change) => !isPackageChangePending(change, versions));
   const removals = set.removals.filter((name) => versions[stripArchitecture(name)] === undefined);
   if (audit === '' && changes.length + removals.length === 0) return { effect: 'none' };
-  return { effect: 'partial', installed: { ...set, changes, removals } };
+  const unfinished = new Set(listHalfInstalledPackages(audit).map(stripArchitecture));
+  const unconfigured = changes.flatMap(({ name }) => (unfinished.has(stripArchitecture(name)) ? name : []));
+  return { effect: 'partial', installed: { ...set, changes, removals }, ...(unconfigured.length === 0 ? {} : { unconfigured }) };
 }
