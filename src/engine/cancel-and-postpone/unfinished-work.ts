@@ -40,7 +40,13 @@ function describeInterruptedNode(node: string, state: RunState): readonly Cause[
   const runAgain = cmd`proxroll run${formatScheduleOption(state.schedule?.name)}`;
   const { upgrade } = readTurn(state, node);
   if (upgrade === 'running' || upgrade === 'interrupted')
-    return [{ code: 'turn.interrupted', headline: 'its upgrade may be incomplete', advice: rich`on ${node}: ${cmd`dpkg --audit`}` }];
+    return [
+      {
+        code: 'turn.interrupted',
+        headline: 'its upgrade may be incomplete, so do not reboot it yet',
+        advice: rich`on ${node}: ${cmd`dpkg --audit`}`,
+      },
+    ];
   if (reboot === 'in-flight')
     return [{ code: 'turn.interrupted', headline: 'its reboot was not completed', advice: rich`check the node, then: ${runAgain}` }];
   if (reboot === 'done')
