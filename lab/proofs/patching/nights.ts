@@ -102,6 +102,8 @@ export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): P
   await passNight(6);
   expect('the repaired repository is used again', await readVersion(vendor, 'plugin'), /^3$/);
   expect('no snapshot is left after the repair', world.guests.all.flatMap((guest) => guest.snapshots).join(), /^$/);
+  // A timer that never fires again needs attention, so it gets its calendar back.
+  await print('rm /run/systemd/system/proxroll.timer.d/lab.conf; systemctl daemon-reload; systemctl restart proxroll.timer');
   expect(
     'status shows no problem after the repair',
     await print('proxroll status --verbose; echo "exit $?"'),

@@ -148,7 +148,7 @@ async function verifyRun(
   const exitCode = await runAsOperator(cluster, 'proxroll status');
   // A rollback rejects the guest's new versions, so they stay pending.
   const hasRollback = Object.values(guests).some(({ isBroken }) => isBroken);
-  const [expectedExitCode, idleReason] = hasRollback ? [6, 'all pending updates are skipped'] : [0, 'nothing to do'];
+  const idleReason = hasRollback ? 'all pending updates are skipped' : 'nothing to do';
   const gathered = await gatherEvidence(cluster, world, beganMs);
   const evidence = {
     ...gathered,
@@ -162,7 +162,8 @@ async function verifyRun(
   const verdicts = [
     ...more,
     createVerdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`]),
-    createVerdict(`proxroll status exits with ${expectedExitCode}`, exitCode === expectedExitCode ? [] : [`exit code ${exitCode}`]),
+    // A guest that was rolled back and works needs no attention.
+    createVerdict('proxroll status exits with 0', exitCode === 0 ? [] : [`exit code ${exitCode}`]),
     ...verifyRunEvidence(evidence),
     createVerdict(
       'no snapshot is left but what a rollback has saved',

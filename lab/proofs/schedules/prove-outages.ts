@@ -133,7 +133,9 @@ async function verifyLongOutage({ cluster, node, publishFix, readFixes, expect }
   await node.passTime(getTime(thursday), false);
   expect('the timer tries again then, although no schedule starts', await node.takeRunEvents(), /^full began, full finished$/);
   expect('the retry patches every machine', await readFixes(), /^pve1 3, pve2 3, wiki 3, till 3$/);
-  expect('no problem is left', await node.type('proxroll status --verbose; echo "exit $?"'), /^(?!.*(repositor|failed)).*exit 0 $/);
+  // The exit code also judges the age of the guests' data, and their clocks have not moved with those of the nodes.
+  const status = await node.type(`proxroll status --verbose; proxroll status --json | jq -r '"\\(.problems | length) problems"'`);
+  expect('no problem is left', status, /^(?!.*(repositor|failed|fallen behind)).* 0 problems $/);
 }
 
 async function verifyBrokenNode({ cluster, node, publishFix, readFixes, expect }: Site): Promise<void> {

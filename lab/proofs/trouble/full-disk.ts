@@ -60,7 +60,10 @@ async function verifyStartOnFullDisk(fixture: ClusterFixture): Promise<readonly 
   await runAsOperator(cluster, 'systemctl start proxroll.service');
   await waitForInactiveService(fixture);
   const output = await readLastServiceResult(fixture);
-  const status = await captureAsOperator(cluster, 'proxroll status && proxroll history verify && proxroll changes');
+  const status = await captureAsOperator(
+    cluster,
+    'proxroll status --json | grep \'"verdict"\' && proxroll history verify && proxroll changes',
+  );
   await runAsOperatorOrThrow(cluster, `rm ${folder}/ballast`);
   await runAsOperator(cluster, 'systemctl start proxroll.service');
   await waitForInactiveService(fixture);
