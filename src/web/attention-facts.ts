@@ -14,7 +14,8 @@ export function collectAttentionFacts(data: WebUiViewData): AttentionFacts {
     runs: listCurrentRuns(data),
     inventory: valueOrDefault(stored.inventory, undefined),
     problems: valueOrDefault(stored.problems, undefined),
-    timer: summary ?? rootFacts?.timer,
+    // An outdated summary makes the dashboards say so, and the pages must not know better.
+    timer: stored.summary === undefined ? rootFacts?.timer : summary,
     hasOrphanedDrain: summary?.hasOrphanedDrain === true,
   };
 }

@@ -58,6 +58,7 @@ import { findTargetPlanDigest, renderMachineRun } from './views/inventory/machin
 import { getPackageDetailsPath, renderPackageDetails, renderPackagesView } from './views/inventory/packages.ts';
 import { renderRestrictedHomeSections, renderRestrictedPlanView, restrictedPackagesView } from './views/partial-view.ts';
 import { renderRestrictedRunList, renderRunList } from './views/runs/run-list.ts';
+import { renderPauseAtMachine } from './views/runs/run-leftovers.ts';
 import { renderPlanView } from './views/plan/plan.ts';
 import { getManualUrl, manualPagePath } from '../model/network/address.ts';
 import { knownValue, unknownValue } from '../model/query-result.ts';
@@ -199,6 +200,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const site = problems.known ? await cache('site-problems', '', () => readSiteProblems(store)) : undefined;
     const buttons = [createMachineHoldButton(row, data), ...createDismissButtons(machine, site)];
     return renderMachineDetails(machine, inventory, data, {
+      pause: renderPauseAtMachine(row.title, data.stored.run?.state, !inventory.isRestricted),
       actions: renderMachineRun(row, planned, data, viewer, buttons),
       history: renderMachineHistory(row, history, data, viewer),
     });

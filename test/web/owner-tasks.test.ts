@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeFaults } from '../../sim/faults/node.ts';
+import { publishPackages } from '../../sim/packages/apt.ts';
 import type { NodeSpec } from '../../sim/world/spec.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { buildContainer, NightlySite, securityFix } from '../engine/records/nightly-site.ts';
@@ -112,6 +113,38 @@ test('holds a schedule and a guest with a date and a reason, and refuses a date 
   assert.deepEqual(listActions((await site.get(wikiPage)).body), ['plan-machine', 'hold-machine']);
 });
 
+test('a plan whose machine has been put on hold since says so, and starts only once it is made again', async () => {
+  const site = await createServer('targets: type:ct, timer: approved-plans');
+  publishPackages(site.program.world.guest(111).inside ?? assert.fail(), [securityFix]);
+  await site.press('/plan?schedule=nightly', 'look');
+  await site.type('hold 110');
+  const warning = /Since this plan was made, a hold has excluded ct 110 \(wiki\)\./;
+  for (const url of ['/', '/plan?schedule=nightly']) {
+    assert.match(await site.read(url), new RegExp(`${warning.source}.* Approve this plan for Mon 03:00\\? ${warning.source}`));
+    assert.ok(!listActions((await site.get(url)).body).includes('start'));
+  }
+  await site.press('/plan?schedule=nightly', 'look');
+  assert.doesNotMatch(await site.read('/'), warning);
+  assert.ok(listActions((await site.get('/')).body).includes('start'));
+  await site.type('hold pve1');
+  assert.match(await site.read('/'), /a hold has excluded ct 111 \(dns\)/);
+  await site.press('/plan?schedule=nightly', 'look');
+  assert.doesNotMatch(await site.read('/'), /a hold has excluded/);
+});
+
+test('an invalid configuration ends the all-clear of every view at the next request', async () => {
+  const site = await createServer();
+  assert.match(await site.read('/'), /^ No problems /);
+  const valid = site.program.config;
+  site.program.config = `${valid}\nrebot: never\n`;
+  site.startSummaryService();
+  assert.match(await site.read('/'), /^ Action needed .* Some data is missing or out of date .* For the reason, run proxroll status/);
+  assert.equal((await site.readApi()).needsAttention, true);
+  site.program.config = valid;
+  site.startSummaryService();
+  assert.match(await site.read('/'), /^ No problems /);
+});
+
 test('an approval can be withdrawn after the plan has changed, and one that the terminal withdraws is gone', async () => {
   const site = await createServer('targets: type:ct, timer: approved-plans');
   await site.type('approve --schedule nightly --yes');
@@ -183,9 +216,15 @@ test("a failed upgrade shows its warning and its changes, and the run's page kee
     /apt-get dist-upgrade failed .* Do not reboot the node before its packages are repaired.* 1 temporary change is still in place pve2 is in HA maintenance/,
   );
   assert.doesNotMatch(paused, /not urgently|Apt-get|Proxroll /);
+  assert.match(
+    await site.read('/machines/node/pve2'),
+    /A run has paused at this machine apt-get dist-upgrade failed .* Do not reboot the node/,
+  );
+  assert.doesNotMatch(await site.read('/machines/node/pve2', 'operator@pve'), /qemu-server|apt-get/);
   await site.press('/', 'cancel');
   await program.ends();
   await site.type('updates --refresh');
+  assert.match(await site.read('/machines/node/pve2'), /so do not reboot it yet/);
   assert.match(await site.read('/runs'), /cancelled.*it had paused because apt-get dist-upgrade failed/);
   const runPath = findLink((await site.get('/machines/node/pve2')).body, /\/runs\/[\w-]+/);
   assert.match(

@@ -3,7 +3,7 @@ import type { WebUiStatus } from '../interfaces.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import { hasJsonOption } from '../options/options.ts';
 import { handleWebUiActionRequest } from '../actions/web-ui/page-actions.ts';
-import { publishChange, saveWebUiSummary } from '../actions/web-ui/page-summary.ts';
+import { publishChange, renewWebUiSummary } from '../actions/web-ui/page-summary.ts';
 import type { CliSession } from '../session.ts';
 import { webUiOutput } from '../json/setup.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
@@ -53,12 +53,7 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
   web
     .command('summarize', { hidden: true })
     .description('save the state of the schedules for dashboards (used by proxroll-page-status.service)')
-    .action(async () => {
-      const actions = await session.connectWithoutSecrets();
-      // Pages wait for this command, so it waits for no other node.
-      await actions.holds('own-node');
-      await saveWebUiSummary(session, actions);
-    });
+    .action(() => renewWebUiSummary(session));
   web
     .command('act', { hidden: true })
     .description('perform an action requested in the web UI (used by proxroll-page-act@.service)')

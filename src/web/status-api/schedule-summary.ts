@@ -25,6 +25,8 @@ const summarySchema = z.object({
 
 export type ScheduleSummary = Readonly<z.infer<typeof summarySchema>>;
 
+export const outdatedSummary: ScheduleSummary = { atMs: 0, startsMs: [], failingSchedules: 0, hasOrphanedDrain: false, starts: [] };
+
 export function summarizeSchedules(
   schedules: readonly ForecastSchedule[],
   problems: readonly MachineProblem[],
@@ -59,7 +61,6 @@ export function readStoredSummary(store: StateStore): Promise<ScheduleSummary | 
   return readJsonFile(store, path, summarySchema).catch(ignoreFileError);
 }
 
-/** Nothing renews the summary while the configuration is invalid. */
 export function omitOutdatedSummary(summary: ScheduleSummary | undefined, nowMs: number): ScheduleSummary | undefined {
   return summary !== undefined && Math.abs(nowMs - summary.atMs) <= maxAgeMs ? summary : undefined;
 }

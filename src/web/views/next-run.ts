@@ -8,6 +8,7 @@ import { renderButtons, type Button, type WebUiUser } from './buttons.ts';
 import { formatAge, renderBadge } from './components.ts';
 import { renderLastRunLine } from './runs/last-run.ts';
 import { createApprovalButton, createStartButton, createWithdrawButton, describeLatestPlan, isPlanOutdated } from './plan/plan-buttons.ts';
+import { describeLaterHolds } from './plan/later-holds.ts';
 import { groupBlockingFindings, groupWarnings } from './plan/plan.ts';
 import { isCheckRunning, isRunStarting } from './start-notices.ts';
 import { findNextSchedule } from '../schedule-facts.ts';
@@ -35,7 +36,8 @@ export function chooseNextRunButtons(data: WebUiViewData): { readonly main?: But
   const { planned } = data.stored;
   const [start, approval] = [planned && createStartButton(planned, data), planned && createApprovalButton(planned, data)];
   const plan = createPlanButton(data);
-  const needsPlan = planned === undefined || isPlanOutdated(planned.plan, data.nowMs);
+  const needsPlan =
+    planned === undefined || isPlanOutdated(planned.plan, data.nowMs) || describeLaterHolds(planned.plan, data.stored) !== undefined;
   const main = approval ?? start ?? (needsPlan ? plan : undefined);
   const others = [start, approval, createWithdrawButton(data), plan].flatMap((button) =>
     button === undefined || button === main ? [] : { ...button, isPrimary: false },
@@ -44,7 +46,10 @@ export function chooseNextRunButtons(data: WebUiViewData): { readonly main?: But
 }
 
 /** Renders what the user should know before pressing the main button, or why no run can start. */
-export function renderPlanCaveat({ stored: { planned, schedule } }: WebUiViewData): SafeHtml {
+export function renderPlanCaveat({ stored }: WebUiViewData): SafeHtml {
+  const { planned, schedule } = stored;
+  const laterHolds = planned && describeLaterHolds(planned.plan, stored);
+  if (laterHolds !== undefined) return markup`<p class="caveat warn"><a href="${getPlanPagePath(schedule)}">${laterHolds}</a></p>`;
   const blockers = groupBlockingFindings(planned?.findings ?? []).length;
   const warnings = groupWarnings(planned?.findings ?? []).length;
   if (blockers + warnings === 0) return emptyHtml;

@@ -1,5 +1,5 @@
 /** Tells the web server what only root can read. Each new summary also makes it ask the root helper again, so that no page shows an old fact. */
-import { summarizeSchedules } from '../../../web/status-api/schedule-summary.ts';
+import { outdatedSummary, summarizeSchedules } from '../../../web/status-api/schedule-summary.ts';
 import type { CliActions } from '../../interfaces.ts';
 import { findOrphanedDrain } from '../../orphaned-drain.ts';
 import { describeNextScheduledRun } from '../../schedule.ts';
@@ -7,7 +7,17 @@ import { addSilentTimer, readScheduleForecasts } from '../../service/timer-outlo
 import type { CliSession } from '../../session.ts';
 import { explainError } from '../../errors/error-messages.ts';
 
-export async function saveWebUiSummary(session: CliSession, actions: CliActions): Promise<void> {
+/** No run starts with an invalid configuration, so the views must stop promising one. The error is thrown all the same. */
+export async function renewWebUiSummary(session: CliSession): Promise<void> {
+  if (!('config' in (await session.environment.readConfig(session.globals))))
+    await (await session.connectForControl()).saveScheduleSummary(outdatedSummary);
+  const actions = await session.connectWithoutSecrets();
+  // Pages wait for this, so it waits for no other node.
+  await actions.holds('own-node');
+  await saveWebUiSummary(session, actions);
+}
+
+async function saveWebUiSummary(session: CliSession, actions: CliActions): Promise<void> {
   const schedules = await readScheduleForecasts(actions);
   const hasOrphanedDrain = (await findOrphanedDrain(session, actions)) !== undefined;
   const summary = summarizeSchedules(schedules, await actions.readOpenProblems(), hasOrphanedDrain, session.environment.clock.now());

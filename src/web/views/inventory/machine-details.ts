@@ -26,6 +26,8 @@ import { describeDisplayedHold } from '../holds.ts';
 import { renderApplications } from './applications.ts';
 
 export interface MachinePageParts {
+  /** Says that a run has stopped at this machine. */
+  readonly pause?: SafeHtml;
   readonly actions: SafeHtml;
   readonly history: SafeHtml;
 }
@@ -34,7 +36,7 @@ export function renderMachineDetails(
   assessed: SummarizedRow,
   { isRestricted, areRunsSuspended }: Pick<AssessedInventory, 'isRestricted' | 'areRunsSuspended'>,
   { rootFacts, nowMs }: Pick<WebUiViewData, 'rootFacts' | 'nowMs'>,
-  { actions, history }: MachinePageParts,
+  { pause = emptyHtml, actions, history }: MachinePageParts,
 ): SafeHtml {
   const { row, whyUnknown, isCommandOnly, problems = [] } = assessed;
   const facts = listFacts(assessed, isRestricted, nowMs, areRunsSuspended).map(
@@ -43,7 +45,7 @@ export function renderMachineDetails(
   const holds = (rootFacts?.holds ?? []).filter(({ node }) => node !== undefined && node === row.node);
   return markup`<article>${renderBackLink('/', 'Overview')}
     ${renderHeading({ tone: getRowTone(assessed), status: listStatusLabels(assessed).join('; '), context: describeMachineKind(row), title: row.name || row.title, ...(assessed.summary.reason === undefined ? {} : { subtitle: `${toSentenceCase(assessed.summary.reason)}.` }) })}
-    <div>${renderProblemCards(problems, nowMs)}
+    <div>${pause}${renderProblemCards(problems, nowMs)}
     ${whyUnknown === undefined ? emptyHtml : renderNote(!isLeftAlone(row) && isCommandOnly !== true ? 'warn' : 'neutral', 'No current data', whyUnknown)}
     ${problems.some(({ kind }) => isWorsening(kind)) ? emptyHtml : renderWorsening(row, isRestricted)}
     ${holds.map((hold) => markup`<p class="note warn">${describeDisplayedHold(hold)}</p>`)}</div>

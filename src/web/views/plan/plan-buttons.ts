@@ -1,4 +1,5 @@
 /** Decides which of the buttons that start or approve a run would have an effect. */
+import { describeLaterHolds } from './later-holds.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { isEmptyPlan, type Plan } from '../../../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../../../model/plan/planned-interruptions.ts';
@@ -41,6 +42,7 @@ export function describeLatestPlan(
 export function createStartButton(planned: OfferedPlan, data: WebUiViewData): Button | undefined {
   const { plan, digest, findings } = planned;
   if (isEmptyPlan(plan) || findings.some(isBlockingFinding) || isPlanOutdated(plan, data.nowMs) || isRunStarting(data)) return undefined;
+  if (describeLaterHolds(plan, data.stored) !== undefined) return undefined;
   const { summary, downtime } = describeLatestPlan(planned, data.stored);
   const schedule = plan.schedule?.name;
   const fields = { plan: digest, ...omitUndefined({ schedule }) };
@@ -116,7 +118,7 @@ export function createWithdrawButton({ rootFacts, stored: { schedule } }: WebUiV
 
 /** @param start - Names the scheduled run, such as `Sun 04:00`. */
 export function createApproveButton(
-  { digest, findings }: OfferedPlan,
+  { plan, digest, findings }: OfferedPlan,
   start: string,
   { stored, summary, rootFacts }: WebUiViewData,
 ): Button {
@@ -130,6 +132,7 @@ export function createApproveButton(
       question: `Approve this plan for ${start}?`,
       consequences: [
         ...(next?.obstacle === 'hold' ? ['A hold skips that run, so the plan waits for the first one after the hold.'] : []),
+        ...[describeLaterHolds(plan, stored) ?? []].flat(),
         ...(findings.some(isBlockingFinding) ? ['A failed check blocks this plan. The timer runs it only if that has been fixed.'] : []),
         "The run's report will name you.",
       ],

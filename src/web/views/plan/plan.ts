@@ -8,6 +8,7 @@ import { formatDateTime, formatRoundedMinutes, formatScheduledStart } from '../.
 import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../../report/estimates/estimates.ts';
 import { groupSimilarFindings, sortFindingsBySeverity, formatFindingTitle } from '../../../report/plan/findings.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
+import { describeLaterHolds } from './later-holds.ts';
 import { getRunAudit, listAuditLines } from '../../../report/run-report/audit-lines.ts';
 import { toSentenceCase } from '../sentence-case.ts';
 import {
@@ -66,13 +67,14 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
   const blockers = groupBlockingFindings(findings);
   const approved = timer.approved?.digest === digest ? timer.approved : undefined;
   const isOutdated = isPlanOutdated(plan, nowMs);
+  const laterHolds = describeLaterHolds(plan, stored);
   const when = timer.nextRunAtMs === undefined ? 'the timer' : formatScheduledStart(timer.nextRunAtMs, nowMs);
   const guestsDown = estimateGuestDowntimes(plan, earlierRuns).length;
   const downtimeTile =
     guestsDown <= maxListedGuests ? { value: toSentenceCase(downtime) } : { value: pluralize(guestsDown, 'guest'), detail: downtime };
   return markup`<h1>${toSentenceCase(summary)}</h1>
     <p class="soft">Plan <code>${digest}</code>${schedule === undefined ? emptyHtml : markup` of schedule <b>${schedule}</b>`} from ${formatDateTime(plan.takenAtMs)}</p>
-    <div>${renderStartNotices(data)}
+    <div>${renderStartNotices(data)}${laterHolds === undefined ? emptyHtml : markup`<p class="note warn">${laterHolds} Check for updates to plan again.</p>`}
     ${isOutdated ? markup`<p class="note warn">This plan is ${formatRoughDuration(nowMs - plan.takenAtMs)} old, so other updates may be pending by now.</p>` : emptyHtml}
     ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.${approved.reason === undefined ? emptyHtml : markup` Reason: ${approved.reason}`}</p>`}
     ${timer.approved === undefined || approved !== undefined ? emptyHtml : earlierApprovalNote}

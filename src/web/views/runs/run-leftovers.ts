@@ -6,12 +6,22 @@ import { describePause } from '../../../notifications/plain/pause.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
 import { emptyHtml, markup, type SafeHtml } from '../../../report/html/markup.ts';
 import { getTemporaryChangeStatus } from '../../../report/status/temporary-changes.ts';
+import { toSentenceCase } from '../sentence-case.ts';
 
 const maxUnfoldedChanges = 3;
 
 /** Returns the evidence for a pause with its safety warning, in the words of `proxroll status`. */
 export function describePauseCause(state: RunState, paused: RecordedPause): string {
   return (describePause({ ...state, paused }).find(({ code }) => code !== undefined)?.details ?? []).join(' ');
+}
+
+/** A failure that has paused a run is not an open problem yet, but whoever opens its machine's page must know of it. */
+export function renderPauseAtMachine(title: string, state: RunState | undefined, hasFullView: boolean): SafeHtml {
+  const paused = state?.phase === 'paused' ? state.paused : undefined;
+  if (state === undefined || paused === undefined || paused.code === 'asked') return emptyHtml;
+  if (state.steps.get(paused.step ?? '')?.step.machine !== title) return emptyHtml;
+  const cause = hasFullView ? markup`<p>${toSentenceCase(paused.headline, [title])}. ${describePauseCause(state, paused)}</p>` : emptyHtml;
+  return markup`<div class="note bad"><b>A run has paused at this machine</b>${cause}<p><a href="/">What to do next</a></p></div>`;
 }
 
 export function renderChangesInPlace(state: RunState): SafeHtml {
