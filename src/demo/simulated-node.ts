@@ -37,6 +37,7 @@ export interface SimulatedNodeOptions {
   readonly onError: (error: unknown) => void;
 }
 
+const answer = (stdout: string) => ({ do: 'answer', answers: [{ exitCode: 0, stdout, stderr: '' }] }) as const;
 const unavailable = () => Promise.reject(new Error('this is not available in the demo'));
 
 /** Simulated time only passes while the caller drives `clock`. */
@@ -63,7 +64,7 @@ export class SimulatedNode {
   async runCommand(argv: readonly string[], page?: Partial<CliEnvironment['page']>): Promise<string> {
     const [world, { node }] = [this.#world, this.#options];
     const ports: Ports = {
-      shell: createSimShell(world, { ownNode: node, hooks: [this.#systemd] }),
+      shell: createSimShell(world, { ownNode: node, hooks: [this.#timer, this.#systemd] }),
       http: new SimHttp(world.timers, {}, createSimHttpRouter(world, node)),
       net: createSimNet(world),
       store: this.disk.open(),
@@ -88,6 +89,7 @@ export class SimulatedNode {
       clock: this.clock,
       ownNode: this.#options.node,
       disk: this.disk,
+      hooks: [this.#timer],
       main: (ports) =>
         runCli(
           argv,
@@ -100,12 +102,16 @@ export class SimulatedNode {
     if (this.disk.files.delete(inventoryDueMarkerPath)) await this.runCommand(['updates', '--after-run']);
   }
 
+  /** The service asks for the timer's next start too, when it tells the web UI that it has ended. */
+  readonly #timer: ShellHooks = {
+    before: ({ commands: [command] }) =>
+      command?.argv[0] === 'busctl' ? answer(`t ${this.#options.getNextTimerStartMs(this.clock.now()) * 1000}\n`) : undefined,
+  };
+
   /** Answers commands that concern proxroll's own systemd units, because the simulated hosts do not have these units. */
   readonly #systemd: ShellHooks = {
     before: ({ commands: [command] }) => {
-      const answer = (stdout: string) => ({ do: 'answer', answers: [{ exitCode: 0, stdout, stderr: '' }] }) as const;
       const line = command?.argv.join(' ') ?? '';
-      if (line.startsWith('busctl ')) return answer(`t ${this.#options.getNextTimerStartMs(this.clock.now()) * 1000}\n`);
       if (line.startsWith('systemctl show proxroll.service'))
         return answer(`ActiveState=${this.isServiceActive ? 'active' : 'inactive'}\n`);
       if (line !== 'systemctl start proxroll.service') return undefined;

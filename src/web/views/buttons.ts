@@ -89,7 +89,7 @@ function renderDetails(details: readonly string[] = []): SafeHtml {
 }
 
 export const reasonAndEndFields = markup`<label class="reason">Reason<input type="text" name="reason" maxlength="${maxRunReasonLength}" placeholder="Optional" autocomplete="off"></label>
-  <label class="reason">Until the start of this day (optional)<input type="date" name="until"></label>`;
+  <label class="reason">Until the start of this day (optional)<input type="date" name="until" max="9999-12-31"></label>`;
 
 /** Every action that names a plan starts or approves it, and records a reason. */
 function renderReasonField(digest: string | undefined): SafeHtml {

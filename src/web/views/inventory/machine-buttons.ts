@@ -18,6 +18,7 @@ export function createDismissButtons({ row, summary, problems = [] }: Summarized
       question: `Stop the reminders for ${row.title}?`,
       consequences: [
         'You still hear of any new cause. This page and the reports show your name and reason.',
+        ...(problems.some(({ kind }) => kind === 'damage') ? ['A damaged machine still needs attention until it is repaired.'] : []),
         ...(hasDoubt
           ? [
               'Without an end date, it is accepted although it may be broken, and the copy from before its update is no longer kept for that.',
