@@ -269,7 +269,7 @@ function addRetryAdvice(advice: readonly AdviceStep[], problem: MachineProblem):
   switch (missingFix.obstacle) {
     case 'rejection': {
       const next = 'runs will try the next version';
-      if (isTakenBack === true) return [...advice, { text: `otherwise, ${next}` }];
+      if (isTakenBack === true) return [...advice, { text: advice.length === 0 ? next : `otherwise, ${next}` }];
       const isNew = ({ command }: AdviceStep): boolean => command === undefined || advice.every((step) => step.command !== command);
       if (!worksAfterRollback(problem)) return [...advice, ...missingFix.steps.filter(isNew)];
       return [
