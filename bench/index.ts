@@ -6,6 +6,8 @@ import { guestPatchingBenchmark } from './guests.ts';
 import { storedRunsBenchmark } from './stored-runs.ts';
 import { journalReadingBenchmark } from './journals.ts';
 import { kernelLinesBenchmark } from './kernel-lines.ts';
+import { commandsBenchmark } from './commands.ts';
+import { nightBenchmark } from './night.ts';
 import { memoryBenchmark } from './memory.ts';
 import { migrationVolumeBenchmark } from './moves.ts';
 import { webPageBenchmark } from './page.ts';
@@ -35,6 +37,8 @@ export const allBenchmarks: readonly Benchmark[] = [
   rehearsalBenchmark,
   startupBenchmark,
   memoryBenchmark,
+  nightBenchmark,
+  commandsBenchmark,
   guestPatchingBenchmark,
   journalReadingBenchmark,
   storedRunsBenchmark,

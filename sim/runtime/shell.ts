@@ -139,8 +139,9 @@ export function createSimShell(world: World, { ownNode, hooks = [], getSshPort =
       }
       if (node === undefined) return;
       world.onNodeDown.add(handleNodeDown);
+      const entryMs = world.latencies.guestEntryMs ?? world.latencies.qmMs;
       const costs = commands.map(
-        ({ argv }, index) => getCommandLatencyMs(world, argv) + (through !== undefined && index === 0 ? world.latencies.qmMs : 0),
+        ({ argv }, index) => getCommandLatencyMs(world, argv) + (through !== undefined && index === 0 ? entryMs : 0),
       );
       const travelMs = node === own ? 0 : world.latencies.sshMs;
       const allMs = world.around('calls', (travelMs + costs.reduce((sum, ms) => sum + ms, 0)) * factor);

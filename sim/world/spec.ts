@@ -679,6 +679,8 @@ export interface SimLatencies {
   readonly unreachableMs: number;
   readonly pveshMs: number;
   readonly qmMs: number;
+  /** The time to enter a guest. By default it is as slow as `pct exec`, while `lxc-attach` takes about a tenth of a second. */
+  readonly guestEntryMs?: number;
   /** The duration of `qm migrate`, `start` or `stop` for a guest that HA manages. */
   readonly haRequestMs: number;
   readonly aptUpdateMs: number;
