@@ -2,7 +2,7 @@
  * Compares patching guests in parallel with patching them one at a time, and times a run with nothing to patch. All times are simulated.
  */
 import { MiB, defaultLatencies, type GuestSpec, type WorldSpec } from '../sim/world/spec.ts';
-import { getMachinePatchConcurrency } from '../src/engine/machines/machine-turns.ts';
+import { getMachinePatchConcurrency } from '../src/engine/machines/turn-pace.ts';
 import { threeNodeWorld } from '../sim/world/presets.ts';
 import { buildMaxBudget, formatSeconds, type Benchmark, type Measurement } from './measurement.ts';
 import { getRunDurationMs, simulateFinishedRun, simulateRun } from './simulated-run.ts';

@@ -40,13 +40,14 @@ import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import { endTurnDisruptions } from '../disruptions/disruptions.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { getVersionKey } from '../../model/packages/suspect-update.ts';
-import { countsTowardsFailureLimit, findVersionsAtFailureLimit, getFailureLimit } from '../../gates/failure-limits/failure-limit.ts';
+import { countsTowardsFailureLimit, findVersionsAtFailureLimit } from '../../gates/failure-limits/failure-limit.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { readRecordsBeforeRun } from '../records/record-store.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
 import { endRejectionsOfVerifiedGuest } from './end-rejections.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listTurnUpdates } from '../turns/turn-updates.ts';
 import { RestartQueue } from './restart-queue.ts';
+import { getMachinePatchConcurrency, hasPartnerAmong, hasRoomForTurn, mayGoQuickly, readRoleOnce, type TurnTally } from './turn-pace.ts';
 import { describeLastingLock, findLockedGuest, toPendingTurn, waitForAnyUnlock, type LockedGuest } from './locked-guests.ts';
 import { findBackupObstacle, getBackupWaitLimitMs, waitForBackupJobs, type BackupObstacle } from '../backup-jobs/backup-job-gate.ts';
 import { catchTransientError } from '../errors/transient-errors.ts';
@@ -64,7 +65,8 @@ import { findSuspectRestartRisk, findSuspectUpdateCause, mustAwaitVerdict } from
 type StagePhase = 'before-nodes' | 'after-nodes';
 
 interface StepQueues {
-  readonly restarts: RestartQueue;
+  /** Waits until the machine may restart. The returned function must be called once its turn is over. */
+  readonly admitRestart: () => Promise<() => void>;
   readonly backups: Mutex;
 }
 
@@ -87,28 +89,44 @@ export async function patchStageMachines(
     .filter(({ machine, isStopped }) => isStopped !== true || machine === started || isMachineFinishedOrSkipped(machine, context));
   const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
   await skipDeletedGuests(machinePlans, context);
-  const queues = { restarts: (context.perRun.restartQueue ??= new RestartQueue()), backups: new Mutex() };
-  const max = stage.getMaxConcurrency?.(context.runtime.config) ?? 4;
+  const [restarts, backups] = [(context.perRun.restartQueue ??= new RestartQueue()), new Mutex()];
+  const max = stage.getMaxConcurrency?.(context.runtime.config);
   const running = new Map<MachinePlan, Promise<void>>();
+  const behindPartners = new Set<MachinePlan>();
   const errors: unknown[] = [];
   const begin = (machinePlan: MachinePlan) => {
-    const over = runTurn(machinePlan, stage, getTurnKind(machinePlan, machinePlans, phase, context), queues, context)
+    const admitRestart = async (): Promise<() => void> => {
+      const role = await readRoleOnce(machinePlan, stage, context);
+      return restarts.acquire({ machine: machinePlan.machine, role, mayShare: mayGoQuickly(machinePlan, countTurns()) });
+    };
+    const over = runTurn(machinePlan, stage, getTurnKind(machinePlan, machinePlans, phase, context), { admitRestart, backups }, context)
       .catch(async (error: unknown) => {
         // This does not wait for the other machines, whose upgrades could use up the time in which a rollback is allowed.
         if (error instanceof CancelRequestedError) await finishCancelledTurn(machinePlan, context);
         throw withRollbackLimit(error, machinePlan, context);
       })
       .catch((error: unknown) => void errors.push(error))
-      .finally(() => running.delete(machinePlan));
+      .finally(() => {
+        running.delete(machinePlan);
+        behindPartners.clear();
+      });
     running.set(machinePlan, over);
   };
   const records = machinePlans.length === 0 ? [] : await readRecordsBeforeRun(context);
   const listCounted = (): readonly string[] => listCountedFailures(machinePlans, stage, records, context);
+  const countTurns = (): TurnTally => tallyTurns(machinePlans, phase, listCounted(), context);
   const locked = new Map<MachinePlan, LockedGuest>();
   for (;;) {
+    const nextWatch = restarts.waitForNextWatch();
     const unlocked = machinePlans.filter((machinePlan) => !locked.has(machinePlan));
-    const found = errors.length > 0 ? undefined : pickNextMachine(unlocked, phase, [...running.keys()], max, listCounted(), context);
+    const pace = { tally: countTurns(), max, behindPartners };
+    const found = errors.length > 0 ? undefined : pickNextMachine(unlocked, phase, [...running.keys()], pace, context);
     const runningCount = running.size;
+    const isBeyondPace = found !== undefined && runningCount >= Math.max(1, getMachinePatchConcurrency(pace.tally, max));
+    if (isBeyondPace && (await hasPartnerAmong(found, [...running.keys()], stage, context))) {
+      if (running.size === runningCount) behindPartners.add(found);
+      continue;
+    }
     const backup = found === undefined ? undefined : await yieldToBackupJobs(found, running, context);
     if (backup === 'waited') continue;
     const lockedGuest =
@@ -126,7 +144,7 @@ export async function patchStageMachines(
     else if (next !== undefined && suspicion !== undefined)
       await skipMachine(next, suspicion, { isSkippedForFault: true, isCutShort: true }, context);
     else if (next !== undefined) begin(next);
-    else if (running.size > 0) await Promise.race(running.values());
+    else if (running.size > 0) await Promise.race([...running.values(), ...(found === undefined ? [nextWatch] : [])]);
     else if (locked.size === 0 || errors.length > 0 || phase === 'before-nodes') break;
     else await releaseOrSkipLockedGuests(locked, stage, context);
   }
@@ -231,35 +249,48 @@ async function findSkipReason(machinePlan: MachinePlan, stage: MachinePatchStage
   return { code: 'turn.skipped', blocker: skipReason.blocker, headline: skipReason.why, ...omitUndefined({ advice: skipReason.remedy }) };
 }
 
-function pickNextMachine(
-  machinePlans: readonly MachinePlan[],
-  phase: StagePhase,
-  running: readonly MachinePlan[],
-  max: number,
-  counted: readonly string[],
-  context: RunContext,
-): MachinePlan | undefined {
-  const over = new Set(machinePlans.filter((machinePlan) => isDoneInPhase(machinePlan, phase, context)));
+function tallyTurns(machinePlans: readonly MachinePlan[], phase: StagePhase, counted: readonly string[], context: RunContext): TurnTally {
+  const over = machinePlans.filter((machinePlan) => isDoneInPhase(machinePlan, phase, context));
   // A skip or a failure that does not count says nothing about the update, so it does not speed the run up either.
   const uncounted = listFailedMachines(machinePlans, context).filter((node) => !counted.includes(node));
-  const tried = [...over].filter(
+  const tried = over.filter(
     ({ machine }) =>
       !uncounted.includes(machine) &&
       !context.state().nodesDone.some((turn) => turn.machine === machine && turn.isSkippedForFault === true),
   );
-  const concurrency = getMachinePatchConcurrency({ over: tried.length, failed: counted.length }, max);
-  const waiting = machinePlans.filter((machinePlan) => !over.has(machinePlan) && !running.includes(machinePlan));
+  return { over: tried.length, failed: counted.length };
+}
+
+interface Pace {
+  readonly tally: TurnTally;
+  readonly max: number | undefined;
+  /** The machines that have to wait for a turn in progress. Others may pass them. */
+  readonly behindPartners: ReadonlySet<MachinePlan>;
+}
+
+function pickNextMachine(
+  machinePlans: readonly MachinePlan[],
+  phase: StagePhase,
+  running: readonly MachinePlan[],
+  { tally, max, behindPartners }: Pace,
+  context: RunContext,
+): MachinePlan | undefined {
+  const waiting = machinePlans.filter((machinePlan) => !running.includes(machinePlan) && !isDoneInPhase(machinePlan, phase, context));
   const getKind = (machinePlan: MachinePlan) => getTurnKind(machinePlan, machinePlans, phase, context);
   // A machine whose patching has already begun goes first, and is completed no matter how many other machines have failed.
   const begun = waiting.find(({ machine }) => hasTurnBegun(machine, context));
-  const next = begun ?? waiting.find((machinePlan) => getKind(machinePlan) !== 'postponed');
-  if (next === undefined || running.length >= (begun === undefined ? concurrency : Math.max(1, concurrency))) return undefined;
-  if (running.length === 0) return next;
+  const first = begun ?? waiting.find((machinePlan) => getKind(machinePlan) !== 'postponed');
+  const hasRoom = (machinePlan: MachinePlan): boolean =>
+    !behindPartners.has(machinePlan) && hasRoomForTurn(machinePlan, running, { tally, max }, context);
+  if (first === undefined || running.length === 0) return first && (begun !== undefined || hasRoom(first)) ? first : undefined;
   // No new machine starts while a guest that was upgraded before the nodes is still being verified, in case its update is bad.
   if (phase === 'after-nodes' && begun === undefined && running.some(({ beforeNodes }) => beforeNodes === true)) return undefined;
   const needsToBeAlone = (machinePlan: MachinePlan) =>
     machinePlan.alone === true || (phase === 'before-nodes' && getKind(machinePlan) === 'whole');
-  return [next, ...running].some(needsToBeAlone) || running.some(({ wave }) => wave !== next.wave) ? undefined : next;
+  const fitsIn = (next: MachinePlan): boolean => !needsToBeAlone(next) && running.every(({ wave }) => wave === next.wave);
+  if (running.some(needsToBeAlone) || !fitsIn(first)) return undefined;
+  const candidates = begun === undefined && phase === 'after-nodes' ? waiting : [first];
+  return candidates.find((machinePlan) => fitsIn(machinePlan) && hasRoom(machinePlan));
 }
 
 /**
@@ -283,16 +314,6 @@ function getTurnKind(
     verified: machinePlans.filter(({ machine }) => verified.has(machine)),
     failed: machinePlans.filter(({ machine }) => broken.has(machine)),
   });
-}
-
-/**
- * Returns how many machines may be patched at once: first one, then two, then four, up to `max`. Each failure permanently lowers the
- * number. An update that breaks everywhere therefore hits only two machines, while a single broken machine stops no others.
- */
-export function getMachinePatchConcurrency({ over, failed }: { readonly over: number; readonly failed: number }, max: number): number {
-  if (failed >= getFailureLimit(over >= 3)) return 0;
-  const rampedUp = 2 ** Math.floor(Math.log2(over + 1));
-  return Math.max(1, Math.min(rampedUp, max) - failed);
 }
 
 function isDoneInPhase({ machine }: MachinePlan, phase: StagePhase, context: RunContext): boolean {
@@ -383,6 +404,7 @@ async function runTurn(
     await assertTurnMayBegin(machine, estimateMachineTurn(steps), context);
     await context.record({ type: 'steps.planned', wave: buildWaveName('turn', machine), steps: insertBaselineBeforeHooks(steps, context) });
   }
+  await readRoleOnce(machinePlan, stage, context);
   await runSteps(getMachinePatchSteps(machine, context.state()).upgrade, queues, context);
   if (isMachineFinishedOrSkipped(machine, context)) return;
   // The guest's restart is deferred until its node reboots, which may be hours away. The guest is in service until then, so its "after"
@@ -416,12 +438,12 @@ async function beginRequestedRollback({ machine, steps }: MachinePlan, context: 
 }
 
 /** Executes one machine's steps in order, and stops at the first step that fails. */
-async function runSteps(steps: readonly MachineStep[], { restarts, backups }: StepQueues, context: RunContext): Promise<void> {
+async function runSteps(steps: readonly MachineStep[], { admitRestart, backups }: StepQueues, context: RunContext): Promise<void> {
   let release: (() => void) | undefined;
   try {
     for (const step of steps) {
       const pastRestart = await findPastRestart(step, context);
-      if (isRestartStep(step) && pastRestart === undefined) release = await restarts.acquire(step.machine);
+      if (isRestartStep(step) && pastRestart === undefined) release = await admitRestart();
       if (pastRestart === undefined && (await avoidSuspectUpdate(step, context))) {
         if (isMachineFinishedOrSkipped(step.machine, context)) return;
         release?.();

@@ -1,8 +1,8 @@
 /**
- * Lets one machine restart at a time, so that one of two redundant servers is always up. A guest that is back is still watched for a while.
- * During that time it holds up only the machines that could be its partners.
+ * Decides when a machine may restart, so that one of two redundant servers is always up. Only containers that are unrelated go down side by
+ * side. A guest that is back is still watched for a while. During that time it holds up only its partners.
  */
-import { Mutex } from 'async-mutex';
+import { relateMachines, type MachineRole, type Relation } from '../../gates/machine-health/machine-roles.ts';
 
 declare module '../context/per-run-state.ts' {
   interface PerRunState {
@@ -10,42 +10,76 @@ declare module '../context/per-run-state.ts' {
   }
 }
 
-interface Restart {
-  readonly ended: Promise<void>;
-  readonly admitNext: () => void;
-  isPartner?: (machine: string) => boolean;
+export interface RestartRequest {
+  readonly machine: string;
+  readonly role: MachineRole | undefined;
+  /** If false, no other machine may be down while this one is. */
+  readonly mayShare: boolean;
 }
 
+interface Restart extends RestartRequest {
+  state: 'waiting' | 'down' | 'watched';
+  readonly admit: () => void;
+}
+
+/** More boots at once would slow each other down on a hard disk. */
+const maxMachinesDown = 8;
+
 export class RestartQueue {
-  readonly #slot = new Mutex();
-  readonly #restarts = new Map<string, Restart>();
+  /** They are in the order of their requests. */
+  #restarts: readonly Restart[] = [];
+  readonly #watched = new Set<string>();
+  #onWatched = (): void => undefined;
 
   /** Waits until the machine may restart. The returned function must be called once its turn is over. */
-  async acquire(machine: string): Promise<() => void> {
-    const release = await this.#slot.acquire();
-    const partner = [...this.#restarts.values()].find(({ isPartner }) => isPartner?.(machine) === true);
-    if (partner === undefined) return this.#begin(machine, release);
-    release();
-    await partner.ended;
-    return this.acquire(machine);
+  acquire(request: RestartRequest): Promise<() => void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        this.#restarts = this.#restarts.filter((other) => other !== restart);
+        this.#admitWaiting();
+      };
+      const restart: Restart = { ...request, state: 'waiting', admit: () => resolve(end) };
+      this.#restarts = [...this.#restarts, restart];
+      this.#admitWaiting();
+    });
   }
 
-  /** Admits the next machine, unless it is a partner of this one. */
-  markBackInService(machine: string, isPartner: (other: string) => boolean): void {
-    const restart = this.#restarts.get(machine);
-    if (restart === undefined || restart.isPartner !== undefined) return;
-    restart.isPartner = isPartner;
-    restart.admitNext();
+  /** Records that a machine works, and is only being watched. It need not have restarted. */
+  markBackInService(machine: string): void {
+    const restart = this.#restarts.find((one) => one.machine === machine && one.state === 'down');
+    if (restart !== undefined) restart.state = 'watched';
+    else if (this.#watched.has(machine)) return;
+    this.#watched.add(machine);
+    this.#admitWaiting();
+    this.#onWatched();
   }
 
-  #begin(machine: string, admitNext: () => void): () => void {
-    let markEnded = (): void => undefined;
-    const restart: Restart = { ended: new Promise((resolve) => (markEnded = resolve)), admitNext };
-    this.#restarts.set(machine, restart);
-    return () => {
-      this.#restarts.delete(machine);
-      if (restart.isPartner === undefined) admitNext();
-      markEnded();
-    };
+  isWatched(machine: string): boolean {
+    return this.#watched.has(machine) && this.#restarts.every((one) => one.machine !== machine || one.state === 'watched');
   }
+
+  /** Resolves when the next machine is back in service. Only the latest caller is told. */
+  waitForNextWatch(): Promise<void> {
+    return new Promise((resolve) => (this.#onWatched = resolve));
+  }
+
+  /** A machine never overtakes its partner, so none waits until its snapshot is too old for a rollback. */
+  #admitWaiting(): void {
+    const ahead: { readonly restart: Restart; readonly isNext: boolean }[] = [];
+    for (const restart of this.#restarts.filter(({ state }) => state === 'waiting')) {
+      const begun = this.#restarts.filter(({ state }) => state !== 'waiting');
+      const down = begun.filter(({ state }) => state === 'down');
+      const isNext = [...begun, ...ahead.map((one) => one.restart)].every((other) => relate(restart, other) !== 'partners');
+      const rivals = [...down, ...ahead.flatMap((one) => (one.isNext ? one.restart : []))];
+      if (isNext && down.length < maxMachinesDown && rivals.every((other) => relate(restart, other) === 'unrelated')) {
+        restart.state = 'down';
+        restart.admit();
+      } else ahead.push({ restart, isNext });
+    }
+  }
+}
+
+function relate(one: RestartRequest, other: RestartRequest): Relation {
+  const relation = relateMachines(one.role, other.role);
+  return relation === 'unrelated' && !(one.mayShare && other.mayShare) ? 'related' : relation;
 }

@@ -74,10 +74,10 @@ export function isWellKnownUdpPort(port: number): boolean {
   return port < firstRandomUdpPort || higherUdpPorts.includes(port);
 }
 
-/** Every machine offers SSH, so that port says nothing about its purpose. */
-export function mayOfferSameService(sockets: readonly string[], others: readonly string[]): boolean {
-  const listOffered = (all: readonly string[]): readonly number[] =>
-    all.map(parseSocket).flatMap(({ port, isLocal }) => (isLocal ? [] : port));
-  const offered = listOffered(others);
-  return listOffered(sockets).some((port) => port !== 22 && offered.includes(port));
+export function isLocalSocket(socket: string): boolean {
+  return parseSocket(socket).isLocal;
+}
+
+export function getSocketAddress(socket: string): string {
+  return parseSocket(socket).address;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isPortStillOpen, isWellKnownUdpPort, judgeReplacement, mayOfferSameService } from '../../../src/gates/machine-health/ports.ts';
+import { isPortStillOpen, isWellKnownUdpPort, judgeReplacement } from '../../../src/gates/machine-health/ports.ts';
 
 for (const [before, now, isOpen] of [
   ['0.0.0.0:22', '*:22', true],
@@ -48,9 +48,3 @@ for (const [closed, before, now, replacement] of [
 
 test('knows the UDP ports that are not chosen at random', () =>
   assert.deepEqual([53, 599, 600, 41_641, 51_820].filter(isWellKnownUdpPort), [53, 599, 51_820]));
-
-test('takes machines for partners only if they offer the same port to others, apart from SSH', () => {
-  const usual = ['0.0.0.0:22', '127.0.0.1:25'];
-  assert.equal(mayOfferSameService([...usual, '*:80'], [...usual, '0.0.0.0:80']), true);
-  assert.equal(mayOfferSameService([...usual, '*:80'], [...usual, '*:53']), false);
-});

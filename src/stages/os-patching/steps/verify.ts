@@ -22,9 +22,8 @@ import { isLongWait, stableForMs } from '../verdict/startup-grace-period.ts';
 import { advanceVerdict, maxOvertimeMs, type HealthVerdict } from '../verdict/verdict.ts';
 import { addWorseReplies, askAgainAfterMs, isReadyForQuestions } from '../verdict/reply-verdict.ts';
 import { readWorseReplies } from '../health/server-replies.ts';
-import { mayOfferSameService } from '../../../gates/machine-health/ports.ts';
 import { readGuestPoolFault, readPoolFaultOfStep } from '../storage/host-fault.ts';
-import { isStepOfKind, listTurnSteps } from '../../../engine/turns/turn-progress.ts';
+import { isStepOfKind } from '../../../engine/turns/turn-progress.ts';
 import { findDoubt } from '../../../engine/turns/remaining-work.ts';
 import { formatDoubtAdvice } from '../../../model/records/open-problems.ts';
 import { beginSecondPass, excuseByFailedHook, getBaselineOfPass, isSecondPassDue } from '../verdict/after-hooks.ts';
@@ -296,12 +295,7 @@ const longWaitPollMs = 15_000;
 
 /** A backup or file server is back in service only after later steps, so only an ordinary guest admits the next restart early. */
 function admitNextRestart(step: MachineStep, context: RunContext): void {
-  if (getStepStageName(step) !== 'guests') return;
-  const listPorts = (machine: string): readonly string[] =>
-    listTurnSteps(machine, context.state())
-      .slice(0, 1)
-      .flatMap((first) => getRecordedLists(first, context)['ports'] ?? []);
-  context.perRun.restartQueue?.markBackInService(step.machine, (other) => mayOfferSameService(listPorts(step.machine), listPorts(other)));
+  if (getStepStageName(step) === 'guests') context.perRun.restartQueue?.markBackInService(step.machine);
 }
 
 /** A backup may freeze or stop its guest, so what is missing during a lock proves nothing. Returns `undefined` if there is no lock. */

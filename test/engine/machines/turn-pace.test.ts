@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getMachinePatchConcurrency } from '../../../src/engine/machines/machine-turns.ts';
+import { getMachinePatchConcurrency } from '../../../src/engine/machines/turn-pace.ts';
 
 test('patches one machine first, then two, then four at once', () => {
   assert.deepEqual(
