@@ -71,7 +71,7 @@ async function planAsOperator(
     targets === undefined ? withRebootsOfNamedNodes(site, nodes) : applyTargets(site, targets, nodes, await discoverCluster(site));
   if ('headline' in runtime) return undefined;
   const only = runtime.config.spec?.scope.targets?.nodes ?? nodes;
-  if (refreshes) await refreshPackageLists(runtime, await discoverCluster(site), only, () => undefined);
+  if (refreshes) await refreshPackageLists(runtime, await discoverCluster(site), only, {});
   return buildFullPlan(runtime, await discoverCluster(site), only);
 }
 

@@ -1,5 +1,6 @@
 /** Declares what the commands need from the outside world. `main.ts` supplies the real implementations, and tests supply fakes. */
 import type { LoadedConfig } from '../config/load.ts';
+import type { MachineCount } from './output/machine-count.ts';
 import type { Config } from '../config/schema.ts';
 import type { ClusterResources } from '../model/cluster/cluster-resources.ts';
 import type { RunTrigger, StoredPlanApproval } from '../gates/admission/admission.ts';
@@ -198,7 +199,11 @@ export interface CliActions extends SetupActions {
     readonly completedMachines?: readonly string[] | undefined;
     /** The time until that start. */
     readonly aheadMs?: number;
+    /** Inspects no guest or other machine but the one with this name. */
+    readonly about?: string | undefined;
     readonly onRefresh?: (machines: number) => void;
+    /** If given, package lists of the last hour are not refreshed again. */
+    readonly onReuse?: (reused: readonly CompletedListRefresh[]) => void;
   }): Promise<PlanResult>;
   /**
    * Fetches the changelog of every package in the plan, and gives up after a minute. If a changelog could not be fetched, the package's
@@ -404,7 +409,9 @@ export interface CliActions extends SetupActions {
    *
    * @returns A message if a run or an approved plan prevented some or all of that.
    */
-  refreshInventory(): Promise<string | undefined>;
+  refreshInventory(machine?: string): Promise<string | undefined>;
+  /** Calls the watcher whenever a slow action has finished a machine. */
+  watchMachineCount?(watcher: (count: MachineCount) => void): void;
   /** Judges the stored inventory again, and reports missing security fixes if the daily refresh no longer does. */
   watchExposure(): Promise<void>;
   /** Deletes the timed snapshots and backups that are due, unless a run is in progress. */
@@ -456,7 +463,7 @@ export interface CliActions extends SetupActions {
   /** Inspects the nodes and returns metrics in the Prometheus text format. */
   metrics(): Promise<string>;
   /** Writes the metrics for the textfile collector. Returns the file's path, or `undefined` if its folder does not exist. */
-  writeMetrics(): Promise<string | undefined>;
+  writeMetrics(only?: readonly string[]): Promise<string | undefined>;
   /**
    * Serves metrics until this process is asked to stop.
    *

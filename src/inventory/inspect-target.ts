@@ -24,7 +24,6 @@ import type {
   UpdateReading,
 } from '../model/inventory/inventory.ts';
 import { classifyUpdate, resolvePackageListTime } from '../model/inventory/merge.ts';
-import type { MachinePatchStatus } from '../model/metrics.ts';
 import { wasLeftInstalled } from '../model/rejected-versions/rejection-expiry.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { emptyPackageSet, selectSecurityUpdates, type PackageChange, type PackageSet } from '../model/packages/package-set.ts';
@@ -33,7 +32,10 @@ import type { Argv } from '../ports/shell.ts';
 import { excludeOtherMachinesAddresses, findMachineConfig } from '../config/machine-settings.ts';
 import { listGuestsUsingMachineStorage } from '../gates/disruption/dependencies.ts';
 import type { SkipReason } from '../model/plan/plan.ts';
-import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
+import { inspectMachineOrSkip } from '../stages/os-patching/inspection/inspect-machine.ts';
+import { findPackageManager } from '../stages/os-patching/inspection/find-package-manager.ts';
+import { withReusedAptAnswers } from '../clients/apt/reused-answers.ts';
+import type { FreshLists } from '../engine/package-lists/fresh-lists.ts';
 import { findDependencyObstacle } from '../stages/os-patching/dependencies/dependency-obstacles.ts';
 import { findFullPool } from '../stages/os-patching/storage/host-fault.ts';
 import { chooseProtection } from '../stages/os-patching/plan/snapshot-or-backup.ts';
@@ -79,6 +81,7 @@ export interface InspectionContext {
   readonly cluster: ClusterState;
   readonly history: PatchHistory;
   readonly distroInfo: SupportEndDates;
+  readonly freshLists: FreshLists;
   /** If true, the package lists are refreshed first. */
   readonly fetchLists: boolean;
   /** If true, the changelogs that are not cached are downloaded. */
@@ -87,28 +90,22 @@ export interface InspectionContext {
   readonly previous?: InventoryRow | undefined;
 }
 
-export interface InspectedTarget {
-  readonly row: InventoryRow;
-  /** The summary for the metrics of a guest or machine. It covers only the updates that the configuration selects. */
-  readonly patchStatus?: Omit<MachinePatchStatus, 'stage'> | undefined;
-}
-
 /**
  * Inspects one node, guest or machine and returns its inventory row.
  *
  * @throws ShellError if the machine stops responding during the inspection.
  */
-export async function inspectTarget(target: InventoryTarget, context: InspectionContext): Promise<InspectedTarget> {
-  if (target.kind === 'listed-only') return { row: target.row };
+export async function inspectTarget(target: InventoryTarget, context: InspectionContext): Promise<InventoryRow> {
+  if (target.kind === 'listed-only') return target.row;
   if (context.previous !== undefined) await trackInventoryFixes(target.row.title, context.previous, context.runtime.ports.store);
-  if (target.kind === 'node') return { row: await inspectNode(target, context) };
-  const inspected = await inspectGuestOrMachine(target, context);
-  return { ...inspected, row: await addApplicationsToRow(inspected.row, target, context) };
+  if (target.kind === 'node') return inspectNode(target, context);
+  const inspected = await inspectGuestOrMachine(context.fetchLists ? await refreshGuestOrMachine(target, context) : target, context);
+  return addApplicationsToRow(inspected, target, context);
 }
 
 async function inspectNode(
   { row: listed, host, node }: Extract<InventoryTarget, { kind: 'node' }>,
-  { cluster, runtime, fetchLists, fetchChangelogs, previous, history }: InspectionContext,
+  { cluster, runtime, fetchLists, fetchChangelogs, previous, history, freshLists }: InspectionContext,
 ): Promise<InventoryRow> {
   if (!node.host.answered) return { ...listed, readError: `it does not answer: ${node.host.why}` };
   const { facts } = node.host;
@@ -117,7 +114,7 @@ async function inspectNode(
     mapQueryResult(facts.pveVersion, (version) => buildProxmoxRelease('Proxmox VE', version, runtime.ports.clock.now())),
     undefined,
   );
-  const known = { records: history.records, cluster };
+  const known = { records: history.records, cluster, freshLists };
   const row = {
     ...(fetchLists ? await refreshLists(listed, hostShell, aptUpdateArgv(), runtime, known) : listed),
     ...omitUndefined({ release }),
@@ -185,34 +182,37 @@ async function inspectNode(
   return addCveFixesToRow(await recordFixes({ ...row, reading, ...omitUndefined({ readError }) }, sources, runtime.ports.store), fixes);
 }
 
+type MachineTarget = Extract<InventoryTarget, { kind: 'machine' }>;
+
+/** A machine that a run would skip is refreshed all the same, so that its missing fixes are known. */
+async function refreshGuestOrMachine(target: MachineTarget, context: InspectionContext): Promise<MachineTarget> {
+  const { runtime, cluster, history, freshLists } = context;
+  const access = await findPackageManager(target.machine, cluster, { ...history, records: [] }, runtime);
+  if (access === undefined) return target;
+  const hostShell = { shell: runtime.ports.shell, host: target.host };
+  const known = { records: history.records, cluster, freshLists };
+  return { ...target, row: await refreshLists(target.row, hostShell, access.driver.refreshArgv, runtime, known) };
+}
+
 async function inspectGuestOrMachine(
-  target: Extract<InventoryTarget, { kind: 'machine' }>,
+  target: MachineTarget,
   context: InspectionContext,
-  done: { readonly listRefresh?: true; readonly hidden?: QueryResult<HiddenFixes> } = {},
-): Promise<InspectedTarget> {
+  done: { readonly hidden?: QueryResult<HiddenFixes> } = {},
+): Promise<InventoryRow> {
   const { runtime, cluster, fetchLists, fetchChangelogs, previous } = context;
   const { host } = target;
-  const hostShell = { shell: runtime.ports.shell, host };
+  const hostShell = withReusedAptAnswers(host, runtime.ports);
   // The records may be older than the refresh, whose error the row shows anyway.
   const inspection = await inspectMachineOrSkip(target.machine, cluster, { ...context.history, records: [] }, runtime);
   const machine = withRestartRisks(target.machine, inspection, cluster, runtime.config, context.history);
   const { system, observed } = inspection;
   const driver = (system && findDriverForSystem(system)) ?? packageManagerDrivers.apt;
-  // The machine has to be inspected before its package lists are refreshed, because only the inspection shows whether proxroll may use its
-  // package manager. It is inspected again after the refresh.
-  if (fetchLists && done.listRefresh !== true && observed !== undefined) {
-    const refreshed = await refreshLists(target.row, hostShell, driver.refreshArgv, runtime, {
-      records: context.history.records,
-      cluster,
-    });
-    return inspectGuestOrMachine({ ...target, row: refreshed }, context, { listRefresh: true });
-  }
   const hidden =
     done.hidden ??
     (observed === undefined ? knownValue(noHiddenFixes) : await readHiddenFixes(hostShell, driver.name, observed.available, fetchLists));
   // A fix that somebody else has installed may need a restart, which the inspection did not know.
   if (done.hidden === undefined && hidden.known && (await trackNewFixes(runtime.ports.store, host.name, hidden.value.installed)))
-    return inspectGuestOrMachine(target, context, { ...done, hidden });
+    return inspectGuestOrMachine(target, context, { hidden });
 
   const subject = {
     name: target.row.name,
@@ -229,20 +229,21 @@ async function inspectGuestOrMachine(
       : (scheduleSkip ?? (await findPlanningObstacle(machine, inspection, cluster, runtime)));
   const nowMs = runtime.ports.clock.now();
   const release = system && limitToCommunity(await readRelease(machine, system.name, hostShell, context.distroInfo, nowMs), fixSources);
-  const row = { ...addSkipReason(target.row, skipReason), ...omitUndefined({ release }), ...describeExpectedSkip(inspection) };
-  const patchStatus = buildPatchStatus(machine, inspection, row);
+  const listed = addSkipReason(target.row, skipReason);
+  const patchStatus = buildPatchStatus(machine, inspection, listed);
+  const row = { ...listed, ...omitUndefined({ release, patchStatus }), ...describeExpectedSkip(inspection) };
   if (inspection.kind === 'patchable' && inspection.commandOnly !== undefined)
-    return { patchStatus, row: { ...row, reading: buildCommandOnlyReading(machine, inspection, nowMs) } };
+    return { ...row, reading: buildCommandOnlyReading(machine, inspection, nowMs) };
   if (observed === undefined) {
     const count = patchStatus?.packages;
     const countOnly = count === undefined ? {} : { reading: buildCountOnlyReading(count, nowMs) };
-    return { patchStatus, row: { ...row, ...countOnly, readError: skipReason?.why ?? 'cannot read its pending updates' } };
+    return { ...row, ...countOnly, readError: skipReason?.why ?? 'cannot read its pending updates' };
   }
 
   const apt =
     driver.name === 'apt' ? await runQueries(hostShell, { ...packageListAgeQueries, held: optionalQuery(heldPackagesQuery) }) : undefined;
   const rejected = driver.name === 'apt' ? await readRejectedVersions(hostShell, cluster) : knownValue(undefined);
-  if (!rejected.known) return { patchStatus, row: { ...row, readError: rejected.why } };
+  if (!rejected.known) return { ...row, readError: rejected.why };
   const { pinned } = valueOrDefault(hidden, noHiddenFixes);
   const { changelogs, fixes } =
     driver.name === 'apt'
@@ -261,7 +262,7 @@ async function inspectGuestOrMachine(
   };
   const isContainer = machine.guest?.kind === 'lxc';
   const sources = { hostShell, driver, hidden, changelogs, previous, fetchLists, isContainer, restartAdvice: adviseRestart(machine) };
-  return { patchStatus, row: addCveFixesToRow(await recordFixes({ ...row, reading }, sources, runtime.ports.store), fixes, isContainer) };
+  return addCveFixesToRow(await recordFixes({ ...row, reading }, sources, runtime.ports.store), fixes, isContainer);
 }
 
 function describeExpectedSkip(inspection: MachineInspection): Pick<InventoryRow, 'hold' | 'exclusion'> {
@@ -341,12 +342,10 @@ function adviseRestart({ title, guest, restartRisks }: MachineToPatch): RichText
   return findRestartObstacle(restartRisks)?.advice ?? formatManualRestartAdvice(title, guest);
 }
 
-function buildPatchStatus(machine: MachineToPatch, inspection: MachineInspection, row: InventoryRow): InspectedTarget['patchStatus'] {
+function buildPatchStatus(machine: MachineToPatch, inspection: MachineInspection, row: InventoryRow): InventoryRow['patchStatus'] {
   const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
   const restartLeft = row.skipReason !== undefined || findRestartBlocker(machine) !== undefined;
-  return (
-    due && { machine: machine.title, ...due, restartLeft, ...omitUndefined({ awaitsNextRestart: inspection.observed?.awaitsNextRestart }) }
-  );
+  return due && { ...due, restartLeft, ...omitUndefined({ awaitsNextRestart: inspection.observed?.awaitsNextRestart }) };
 }
 
 /**

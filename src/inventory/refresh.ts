@@ -6,7 +6,8 @@
  * A machine that cannot be read keeps its last reading beside the error. Its status is not stored, because that depends on the age of the
  * data: every view calls `assessInventory`.
  */
-import { Semaphore } from 'async-mutex';
+import { mapMachines } from '../engine/context/each-machine.ts';
+import { openFreshLists } from '../engine/package-lists/fresh-lists.ts';
 import { runQueryList } from '../clients/core/query.ts';
 import { distroInfoQuery } from '../clients/linux/support-dates.ts';
 import { findMachineConfigByVmid } from '../config/machine-settings.ts';
@@ -24,7 +25,7 @@ import type { MachinePatchStatus } from '../model/metrics.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { hasStepRole } from '../model/plan/step.ts';
 import { valueOrDefault } from '../model/query-result.ts';
-import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
+import { inspectTarget, type InspectionContext } from './inspect-target.ts';
 import { listUpgradingSchedules } from '../engine/schedules/schedule-scope.ts';
 import { listInventoryTargets, type InventoryTarget } from './targets.ts';
 import { addDrainToRow, findDrainRun, findNodeInMaintenance } from './drained-node.ts';
@@ -51,7 +52,6 @@ export interface CollectedInventory {
   readonly patchStatuses: readonly MachinePatchStatus[];
 }
 
-const maxConcurrentInspections = 16;
 /** How many recent runs are read to update the inventory. A few are enough, because the inventory is refreshed after every run. */
 const maxRunsSinceRefresh = 3;
 
@@ -75,35 +75,41 @@ export async function collectInventory(
     fetchChangelogs: fetchLists,
     history: await readPatchHistory(runtime.ports, cluster),
     distroInfo: await readDistroInfo(runtime, cluster),
+    freshLists: await openFreshLists(runtime.ports),
   };
-  const slots = new Semaphore(maxConcurrentInspections);
+  const findStored = ({ row }: InventoryTarget): InventoryRow | undefined => previousRows.get(getInventoryRowId(row));
+  const isWanted = (target: InventoryTarget): boolean =>
+    (findStored(target) ?? skipsOthers) === undefined || only?.includes(target.row.title) !== false;
 
-  const buildRow = async (target: InventoryTarget): Promise<InspectedTarget> => {
-    const stored = previousRows.get(getInventoryRowId(target.row));
-    const previousRow = findContinuedRow(target.row, stored);
+  const buildRow = async (target: InventoryTarget): Promise<InventoryRow> => {
+    const previousRow = findContinuedRow(target.row, findStored(target));
     const { kind, title } = target.row;
-    if ((stored ?? skipsOthers) !== undefined && only?.includes(title) === false) return { row: stored ?? target.row };
     const dates = kind === 'node' ? history.nodes[title] : findMachineRecord(context.history.records, title)?.patchDates;
     const listed = addRunRecords(target.row, previousRow, dates?.patchedAtMs, listRefreshes);
     // The administrator may be upgrading a drained node, so nothing must take apt's locks there.
     const isDrained = target.kind === 'node' && target.row.name === drainedNode;
     const limits = isDrained || keptLists.includes(title) ? { fetchLists: false, fetchChangelogs: false } : {};
-    const [, release] = await slots.acquire();
-    try {
-      // Only guests and other machines are asked now. What is known about the others dates from the discovery of the cluster.
-      const checkedAtMs = target.kind === 'machine' ? clock.now() : cluster.takenAtMs;
-      const result = await runOrReturnSkipReason(listed.title, runtime, () =>
-        inspectTarget({ ...target, row: listed }, { ...context, ...limits, previous: previousRow }),
-      );
-      const inspected = 'why' in result ? { row: { ...listed, readError: result.why } } : result;
-      const reinstalls = previousRow && lastRun && findReinstalls(previousRow, lastRun, clock.now());
-      const merged = mergeInventoryRow({ ...inspected.row, checkedAtMs, ...omitUndefined({ reinstalls }) }, previousRow);
-      return { ...inspected, row: addDrainToRow(addUnreadableTime(merged, previousRow, clock.now()), drain) };
-    } finally {
-      release();
-    }
+    // Only guests and other machines are asked now. What is known about the others dates from the discovery of the cluster.
+    const checkedAtMs = target.kind === 'machine' ? clock.now() : cluster.takenAtMs;
+    const result = await runOrReturnSkipReason(listed.title, runtime, () =>
+      inspectTarget({ ...target, row: listed }, { ...context, ...limits, previous: previousRow }),
+    );
+    const inspected = 'why' in result ? { ...listed, readError: result.why } : result;
+    const reinstalls = previousRow && lastRun && findReinstalls(previousRow, lastRun, clock.now());
+    const merged = mergeInventoryRow({ ...inspected, checkedAtMs, ...omitUndefined({ reinstalls }) }, previousRow);
+    return addDrainToRow(addUnreadableTime(merged, previousRow, clock.now()), drain);
   };
-  const inspected = await Promise.all(listInventoryTargets(cluster, runtime.config).map(buildRow));
+  const targets = listInventoryTargets(cluster, runtime.config);
+  const built = new Map(
+    await mapMachines(
+      targets.filter(isWanted),
+      { done: 'inspected', getNode: ({ row }) => (row.kind === 'guest' ? row.node : undefined) },
+      runtime,
+      async (target) => [target, await buildRow(target)] as const,
+    ),
+  );
+  await context.freshLists.save();
+  const inspected = targets.map((target) => built.get(target) ?? findStored(target) ?? target.row);
 
   const guestListError = cluster.guests.known ? undefined : `cannot list the guests of the cluster: ${cluster.guests.why}`;
   const unlistedGuests =
@@ -112,7 +118,7 @@ export async function collectInventory(
       : [...previousRows.values()].flatMap((row) => (row.kind === 'guest' ? { ...row, readError: guestListError } : []));
   const watched = listNodeVerdicts(cluster, runtime.config);
   const schedules = listUpgradingSchedules(runtime.config, cluster);
-  const rows = [...inspected.map(({ row }) => addSchedules(addWorseningToRow(row, watched), schedules, runtime)), ...unlistedGuests];
+  const rows = [...inspected.map((row) => addSchedules(addWorseningToRow(row, watched), schedules, runtime)), ...unlistedGuests];
   const nowMs = clock.now();
   return {
     inventory: {
@@ -123,8 +129,8 @@ export async function collectInventory(
       ...omitUndefined({ guestListError }),
       history: addTodayToHistory(previous?.history ?? [], rows, nowMs),
     },
-    patchStatuses: inspected.flatMap(({ row, patchStatus }) =>
-      patchStatus === undefined ? [] : { ...patchStatus, stage: getInventoryRowStage(row, runtime) },
+    patchStatuses: inspected.flatMap((row) =>
+      row.patchStatus === undefined ? [] : { ...row.patchStatus, machine: row.title, stage: getInventoryRowStage(row, runtime) },
     ),
   };
 }

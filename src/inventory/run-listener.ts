@@ -9,8 +9,10 @@ import { saveRefreshedInventory } from './save.ts';
 import { deferInventoryRefresh, isInventoryDeferred } from './deferred-refresh.ts';
 import { reviewOpenProblems } from './problems/review-problems.ts';
 import { updateExposureVerdicts } from './judge-exposure.ts';
+import { formatDuration } from '../model/text/format.ts';
+import { listPlannedMachines } from '../model/plan/plan.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
 
-const refreshTimeoutMs = 2 * 60_000;
 const stoppingTimeoutMs = 5_000;
 const ignore = () => undefined;
 
@@ -30,9 +32,12 @@ export function createInventoryListener(runtime: Runtime, onError: (error: unkno
       const run = ended;
       ended = undefined;
       if (run === undefined || (isUrgent && !isInventoryDeferred(run))) return;
-      const work = isInventoryDeferred(run) ? deferInventoryRefresh(runtime.ports, run, isUrgent) : inspectAndSaveInventory(runtime);
-      if (!(await finishesWithinTimeout(clock, isUrgent ? stoppingTimeoutMs : refreshTimeoutMs, work.catch(onError))))
-        onError(new Error(isUrgent ? 'the service is being stopped' : 'the machines did not answer within two minutes'));
+      const work = isInventoryDeferred(run)
+        ? deferInventoryRefresh(runtime.ports, run, isUrgent)
+        : inspectAndSaveInventory(runtime, listTargetedMachines(run));
+      const timeoutMs = isUrgent ? stoppingTimeoutMs : getInspectionTimeoutMs(run);
+      if (!(await finishesWithinTimeout(clock, timeoutMs, work.catch(onError))))
+        onError(new Error(isUrgent ? 'the service is being stopped' : `the machines did not answer within ${formatDuration(timeoutMs)}`));
     },
     onClusterState: ignore,
     onEvent: ignore,
@@ -45,11 +50,32 @@ export function createInventoryListener(runtime: Runtime, onError: (error: unkno
   };
 }
 
-/** Updates the inventory from the package lists that the machines have. */
-export async function inspectAndSaveInventory(runtime: Runtime): Promise<void> {
+/** Two minutes allow for a machine that hangs, and a second is more than one that answers needs. */
+export function getInspectionTimeoutMs(run: RunState | undefined): number {
+  return 2 * 60_000 + 1000 * listMachinesOfPlan(run).length;
+}
+
+function listMachinesOfPlan(run: RunState | undefined): readonly string[] {
+  const plan = run?.plan;
+  return [...listPlannedMachines(plan), ...(plan?.skippedMachines.map(({ subject }) => subject) ?? [])];
+}
+
+/** Returns `undefined` if the run may have touched other machines too, as the reboot of a node or a file server does. */
+export function listTargetedMachines(run: RunState): readonly string[] | undefined {
+  const { targets, nodePlans = [], machines = [] } = run.plan ?? {};
+  const isContained = targets !== undefined && nodePlans.length === 0 && machines.every(({ disrupts = [] }) => disrupts.length === 0);
+  return isContained ? listMachinesOfPlan(run) : undefined;
+}
+
+/**
+ * Updates the inventory from the package lists that the machines have.
+ *
+ * @param only - If it is given, the other machines keep their stored rows.
+ */
+export async function inspectAndSaveInventory(runtime: Runtime, only?: readonly string[]): Promise<void> {
   const cluster = await discoverCluster(runtime);
   await reviewOpenProblems(runtime, cluster);
-  const { inventory } = await collectInventory(runtime, cluster, { fetchLists: false });
+  const { inventory } = await collectInventory(runtime, cluster, { fetchLists: false, ...omitUndefined({ only }) });
   await saveRefreshedInventory(runtime.ports, inventory);
   await updateExposureVerdicts(runtime);
 }

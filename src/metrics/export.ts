@@ -61,6 +61,7 @@ import { getRunOutcome } from '../engine/outcome/outcome.ts';
 import { readExposureVerdicts } from '../engine/inventory/exposure-file.ts';
 import { updateExposureVerdicts } from '../inventory/judge-exposure.ts';
 import { readAttentionMetrics } from './attention-metrics.ts';
+import { getInspectionTimeoutMs, listTargetedMachines } from '../inventory/run-listener.ts';
 
 export interface MetricsWriter {
   /**
@@ -223,7 +224,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
           clusterState = await discoverCluster(runtime);
           await reviewOpenProblems(runtime, clusterState).catch(onTrouble);
           records = undefined;
-          const conditions = await readMachineConditions(runtime, clusterState);
+          const conditions = await readMachineConditions(runtime, clusterState, listTargetedMachines(run));
           machines = conditions.patchStatuses;
           inventory = knownValue(conditions.inventory);
           await saveRefreshedInventory(runtime.ports, conditions.inventory).then((saved) => (inventory = knownValue(saved)), onTrouble);
@@ -231,7 +232,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
           forecast = await readNextRunForecast(runtime, clusterState, lastRun);
           return addClusterStateToMetricsHistory(history, clusterState);
         });
-      await finishesWithinTimeout(clock, isUrgent ? shutdownTimeoutMs : 2 * 60_000, queue);
+      await finishesWithinTimeout(clock, isUrgent ? shutdownTimeoutMs : getInspectionTimeoutMs(run), queue);
     },
   };
 }
@@ -245,8 +246,16 @@ function isUpgradeRunning(state: RunState | undefined): boolean {
   return [...state.steps.values()].some(({ step, status }) => status === 'in-flight' && getStepKindWithoutStage(step.kind) === 'upgrade');
 }
 
-/** Collects the current metrics from the cluster and the journals. It is meant for processes that are not executing a run themselves. */
-export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: QueryResult<boolean>): Promise<ClusterMetrics> {
+/**
+ * Collects the current metrics from the cluster and the journals. It is meant for processes that are not executing a run themselves.
+ *
+ * @param only - If it is given, the other machines of the inventory are not inspected again.
+ */
+export async function collectCurrentMetrics(
+  runtime: Runtime,
+  serviceActivity: QueryResult<boolean>,
+  only?: readonly string[],
+): Promise<ClusterMetrics> {
   const { store } = runtime.ports;
   const isRunActive = serviceActivity.known && serviceActivity.value;
   const { history: before, lastRun } = await readHistoryWithRecentRuns(store);
@@ -257,7 +266,7 @@ export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: Q
   const mayWrite = serviceActivity.known && !isRunActive;
   if (mayWrite) await writeMetricsHistory(store, history);
   if (mayWrite) await reviewOpenProblems(runtime, clusterState);
-  const { inventory: refreshed, patchStatuses: machines } = await readMachineConditions(runtime, clusterState);
+  const { inventory: refreshed, patchStatuses: machines } = await readMachineConditions(runtime, clusterState, only);
   const inventory = mayWrite ? await saveRefreshedInventory(runtime.ports, refreshed) : refreshed;
   const verdicts = await (mayWrite ? updateExposureVerdicts(runtime) : readExposureVerdicts(store));
   const forecast = await readNextRunForecast(runtime, clusterState, lastRun);
@@ -328,12 +337,16 @@ async function readNextRunForecast(
  * Builds the inventory, and reads the patch status of all other machines and devices. Guests that are not configured for patching may belong to someone else, so they are
  * inspected only if `metrics.all_guests` is set.
  */
-async function readMachineConditions(runtime: Runtime, clusterState: ClusterState): Promise<CollectedInventory> {
+async function readMachineConditions(
+  runtime: Runtime,
+  clusterState: ClusterState,
+  only: readonly string[] | undefined,
+): Promise<CollectedInventory> {
   const { config } = runtime;
   const all = config.metrics.all_guests && clusterState.guests.known ? clusterState.guests.value : [];
   const others = all.filter((guest) => !guest.template && !isGuestConfiguredForPatching(config, guest)).map(({ vmid }) => vmid);
   const [enrolled, devices, listed] = await Promise.all([
-    collectInventory(runtime, clusterState, { fetchLists: false }),
+    collectInventory(runtime, clusterState, { fetchLists: false, ...omitUndefined({ only }) }),
     readMachinePatchStatuses(runtime, clusterState),
     others.length === 0 ? [] : listGuestUpdateStatuses(runtime, clusterState, others),
   ]);

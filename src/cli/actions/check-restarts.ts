@@ -9,8 +9,10 @@ import { selectMachinesToPatch } from '../../stages/machines/select-machines.ts'
 import { getMachineConnectionTarget, type MachineToPatch } from '../../stages/os-patching/machine/machine.ts';
 import { assessMachineRestart } from '../../stages/os-patching/restart-need/restart-risks.ts';
 import { tryRead } from '../../stages/pve/discovery/try-read.ts';
+import { mapMachines } from '../../engine/context/each-machine.ts';
 
-export async function checkMachineRestarts(cluster: ClusterState, { config, ports }: Runtime): Promise<readonly Finding[]> {
+export async function checkMachineRestarts(cluster: ClusterState, runtime: Runtime): Promise<readonly Finding[]> {
+  const { config, ports } = runtime;
   const assess = async (machine: MachineToPatch): Promise<readonly Finding[]> => {
     const { guest, settings } = machine;
     if (guest?.config.known === true && guest.config.value.isWindows === true) return [];
@@ -22,5 +24,5 @@ export async function checkMachineRestarts(cluster: ClusterState, { config, port
     return settings.reboot === 'never' ? [] : (assessMachineRestart(machine, { riskFacts: facts.value }, cluster, config) ?? []);
   };
   const machines = [selectGuestsToPatch, selectMachinesToPatch].flatMap((select) => select(config, cluster).machines);
-  return (await Promise.all(machines.map(assess))).flat();
+  return (await mapMachines(machines, { done: 'inspected', getNode: ({ guest }) => guest?.node }, runtime, assess)).flat();
 }

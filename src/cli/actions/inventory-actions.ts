@@ -33,6 +33,7 @@ import { deleteSaves } from '../../inventory/saves/delete-saves.ts';
 import { listExistingSaves } from '../../inventory/saves/list-saves.ts';
 import { reviewSaves } from '../../inventory/saves/review-saves.ts';
 import { upgradeEarlierBackups } from '../../upgrade/earlier-backups.ts';
+import { listDiscoveredMachines, listMeanings } from '../../engine/targets/machine-names.ts';
 import { listPlannedMachines } from '../../model/plan/plan.ts';
 import { endExpiredDismissals, releaseExpiredHolds } from '../../model/inventory/expiry.ts';
 
@@ -88,12 +89,14 @@ export function createInventoryActions(
         .filter(({ receiver }) => Object.hasOwn(runtime.config.receivers, receiver)),
     );
   };
-  const refresh = async (): Promise<string | undefined> => {
+  const refresh = async (name: string | undefined): Promise<string | undefined> => {
     await reviewReceivers();
     const cluster = await discoverCluster(runtime);
-    const { inventory, reason, paused } = await collect(cluster);
+    const meanings = name === undefined ? undefined : listMeanings(name, listDiscoveredMachines(runtime.config, cluster).machines);
+    const only = meanings?.map(({ title }) => title);
+    const { inventory, reason, paused } = await collect(cluster, only && { only });
     await storeOutsideRollbacks(runtime.ports, cluster);
-    await recheckUpdatedMachines(runtime, cluster, inventory);
+    await recheckUpdatedMachines(runtime, cluster, inventory, only);
     await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
     await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
     await reviewSaves(runtime, cluster);
@@ -138,16 +141,17 @@ export function createInventoryActions(
       if ((clock.uptime?.()?.uptimeMs ?? Infinity) < bootGraceMs || (await isServiceActive())) return;
       await ignoreDiskFullError(inspectStartedGuests()).finally(() => reportExposure());
     },
-    refreshInventory: async () => {
+    refreshInventory: async (name) => {
       if (await isServiceActive()) {
         await reportBesideRun();
         return 'nothing was refreshed, because a run is in progress; the run refreshes the inventory when it ends';
       }
-      const limitation = await refresh().catch(async (error: unknown) => {
+      const limitation = await refresh(name).catch(async (error: unknown) => {
         await reportExposure({ error: redact(error instanceof Error ? error.message : String(error)) });
         throw error;
       });
-      await reportExposure({});
+      // The refresh of one machine does not show that the daily one works.
+      await reportExposure(name === undefined ? {} : undefined);
       await onRefreshed();
       return limitation;
     },

@@ -26,14 +26,14 @@ export function createMetricsActions(
   }: Pick<CliActionDependencies, 'writesMetricsFile' | 'getStopSignal' | 'writeTextfile' | 'serveMetrics' | 'warn'>,
 ): Pick<CliActions, 'metrics' | 'writeMetrics' | 'inspectAfterRun' | 'listen'> {
   const { store, clock } = runtime.ports;
-  const collect = async (): Promise<ClusterMetrics> => {
+  const collect = async (only?: readonly string[]): Promise<ClusterMetrics> => {
     const activity = await readServiceActivity({ isServiceActive });
     if (!activity.known) warn(describeUnknownServiceActivity(activity.why));
-    return collectCurrentMetrics(runtime, activity);
+    return collectCurrentMetrics(runtime, activity, only);
   };
   return {
     metrics: async () => formatPrometheusMetrics(await collect()),
-    writeMetrics: async () => writeTextfile(await formatPrometheusMetrics(await collect())),
+    writeMetrics: async (only) => writeTextfile(await formatPrometheusMetrics(await collect(only))),
     inspectAfterRun: async () => {
       // A run that has been started or resumed meanwhile writes the metrics itself, and sees to the inventory when it ends.
       if (await isServiceActive()) return;

@@ -5,7 +5,7 @@ import { createDryRunHttp } from '../../ports/http.ts';
 import { createDryRunShell } from '../../ports/shell.ts';
 import { readClusterHold } from '../../engine/turn-permission/cluster-hold.ts';
 import { buildFullPlan } from '../../engine/planning/build-plan.ts';
-import { refreshPackageLists } from '../../engine/package-lists/refresh-package-lists.ts';
+import { refreshPackageLists, type ListRefreshOptions } from '../../engine/package-lists/refresh-package-lists.ts';
 import { JournalDamagedError } from '../../engine/journal/journal.ts';
 import { findUnfinishedRun } from '../../engine/stored-runs/stored-runs.ts';
 import { withoutMaintenanceWindows, withRebootsOfNamedNodes, type Runtime } from '../../engine/context/runtime.ts';
@@ -29,6 +29,7 @@ import { readMachineRecords } from '../../engine/records/record-store.ts';
 import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain/drain-retry.ts';
 import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
 import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/approval/approval-coverage.ts';
+import { listDiscoveredMachines, listMeanings } from '../../engine/targets/machine-names.ts';
 import { readUsedTargets } from '../../engine/targets/used-targets.ts';
 import { getRunSpec } from '../../model/run/run-spec.ts';
 import { addRestartWarnings } from '../../model/restart-facts/restart-risks.ts';
@@ -149,14 +150,21 @@ export function toReadOnlyRuntime(runtime: Runtime): Runtime {
  * @throws CommandRefusedError if a named node does not exist, or a target cannot be used.
  */
 export async function discoverClusterAndBuildPlan(
-  runtime: Runtime,
+  fullRuntime: Runtime,
   {
     nodes,
-    targets = runtime.config.spec?.schedule?.targets ?? [],
-  }: { readonly nodes: readonly string[]; readonly targets?: readonly string[] | undefined },
-  onRefresh?: (machines: number) => void,
+    targets = fullRuntime.config.spec?.schedule?.targets ?? [],
+    about,
+  }: { readonly nodes: readonly string[]; readonly targets?: readonly string[] | undefined; readonly about?: string | undefined },
+  refresh: ListRefreshOptions = {},
 ): Promise<PlanResult> {
-  const initialState = await discoverCluster(runtime);
+  const initialState = await discoverCluster(fullRuntime);
+  const meanings = about === undefined ? undefined : listMeanings(about, listDiscoveredMachines(fullRuntime.config, initialState).machines);
+  // Any guest can hold back its node.
+  const runtime =
+    meanings === undefined || meanings.some(({ kind }) => kind === 'node')
+      ? fullRuntime
+      : { ...fullRuntime, inspectsOnly: meanings.map(({ title }) => title) };
   const names = initialState.nodes.map((node) => node.name);
   const missing = nodes.filter((node) => !names.includes(node));
   if (missing.length > 0) throw createUnknownNodeError(missing, names);
@@ -167,17 +175,17 @@ export async function discoverClusterAndBuildPlan(
       '',
       'use either --node or --stage, but not both',
     );
-  if (targets.length === 0) return checkAndPlan(withRebootsOfNamedNodes(runtime, nodes), initialState, nodes, onRefresh);
+  if (targets.length === 0) return checkAndPlan(withRebootsOfNamedNodes(runtime, nodes), initialState, nodes, refresh);
   const limited = applyTargets(runtime, targets, nodes, initialState, await readUsedTargets(runtime));
   if ('headline' in limited) throw new CommandRefusedError(limited.headline, limited.evidence, limited.advice);
-  return checkAndPlan(limited, initialState, getRunSpec(limited.config).scope.only, onRefresh);
+  return checkAndPlan(limited, initialState, getRunSpec(limited.config).scope.only, refresh);
 }
 
 async function checkAndPlan(
   runtime: Runtime,
   initialState: ClusterState,
   nodes: readonly string[],
-  onRefresh?: (machines: number) => void,
+  refresh: ListRefreshOptions,
 ): Promise<PlanResult> {
   const scope = await buildPreflightCheckScope(runtime, nodes);
   const holdFindings = [...(await listClusterHoldFindings(runtime)), ...(await listScheduleHoldFindings(runtime))];
@@ -192,9 +200,9 @@ async function checkAndPlan(
     const again = await discoverCluster(runtime);
     return planWithWarnings(runtime, again, nodes, listFindings(again));
   };
-  if (onRefresh === undefined || check(initialState).some(isBlockingFinding))
+  if (refresh.onRefresh === undefined || check(initialState).some(isBlockingFinding))
     return flagStalePackageLists(runtime, await plan(initialState, (cluster) => check(cluster)));
-  const { findings: refreshFindings, refreshed } = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
+  const { findings: refreshFindings, refreshed } = await refreshPackageLists(runtime, initialState, nodes, refresh);
   const planned = await plan(await discoverCluster(runtime), (cluster) => [...check(cluster, { refreshed: true }), ...refreshFindings]);
   return { ...planned, refreshed };
 }

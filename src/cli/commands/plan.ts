@@ -23,7 +23,12 @@ import {
   addTargetsArgument,
   type NodeAndStageFilterOptions,
 } from '../options/options.ts';
-import { formatPlanWithFindings, formatPackageListRefreshNotice, formatTimerLimits } from '../output/plan-output.ts';
+import {
+  formatPlanWithFindings,
+  formatPackageListRefreshNotice,
+  formatPackageListReuseNotice,
+  formatTimerLimits,
+} from '../output/plan-output.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
@@ -35,6 +40,7 @@ import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { spellNodeOption } from '../options/machine-argument.ts';
 import { identifyClusterGuests } from '../../model/guests/guest-identities.ts';
+import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
@@ -82,7 +88,11 @@ async function showPlan(
     isRefreshed = true;
     session.printNotice(formatPackageListRefreshNotice(machines));
   };
-  const refreshOption = blockingRun === undefined ? { onRefresh } : {};
+  const onReuse = (reused: readonly CompletedListRefresh[]): void => {
+    isRefreshed = true;
+    session.printNotice(formatPackageListReuseNotice(reused, session.environment.clock.now()));
+  };
+  const refreshOption = blockingRun === undefined ? { onRefresh, onReuse } : {};
   const { cluster, findings: checkFindings, plan, timerLimits = [] } = await actions.plan({ nodes: node, ...refreshOption });
   session.addGuestIdentities(identifyClusterGuests(cluster), plan);
   const changelogs = changes === undefined ? undefined : await actions.fetchChangelogs(plan);

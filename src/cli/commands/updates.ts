@@ -57,7 +57,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
         // The daily service has no terminal. The reminder comes first, so that it is sent even if the cluster cannot be read.
         if (!session.environment.interactive) await actions.remindOfDrainedNode();
         session.printNotice('Checking the machines for updates …');
-        const limitation = await actions.refreshInventory();
+        const limitation = await actions.refreshInventory(name);
         if (limitation !== undefined) session.printNotice(`proxroll: ${limitation}`);
         await actions.flushListeners();
       }

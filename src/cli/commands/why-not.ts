@@ -25,7 +25,7 @@ export function addExplainSkipsCliCommand(program: Command, session: CliSession)
       const { explainSkippedMachines, explainSkippedNodesAndGuests } = await import('../../stages/pve/plan/why-not.ts');
       const config = await session.config();
       const actions = await session.connect();
-      const planned = await actions.plan({ nodes: [] });
+      const planned = await actions.plan({ nodes: [], about: word });
       const closedWindow = listClosedWindowFindings(await session.config(), planned.cluster.takenAtMs);
       const blockingRun = await findBlockingRun(actions);
       const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...[...closedWindow, ...planned.findings]];

@@ -14,11 +14,17 @@ import { CommandRefusedError } from '../errors/errors.ts';
 import { describeNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts';
 import { wrapText } from '../../report/terminal/text-layout.ts';
 import { rich } from '../../model/text/rich-text.ts';
+import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 
 /**
  * Formats the notice that is shown while package lists are refreshed. The refresh can be slow, and the command would otherwise seem to
  * hang.
  */
+export function formatPackageListReuseNotice(reused: readonly CompletedListRefresh[], nowMs: number): string {
+  const minutes = Math.max(1, Math.ceil((nowMs - Math.min(...reused.map(({ atMs }) => atMs))) / 60_000));
+  return `The package lists of ${pluralize(reused.length, 'machine')} are up to ${minutes} min old. To refresh them: proxroll updates --refresh`;
+}
+
 export function formatPackageListRefreshNotice(machines: number): string {
   return `Refreshing the package lists of ${pluralize(machines, 'machine')} …`;
 }

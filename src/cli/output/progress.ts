@@ -6,15 +6,18 @@ import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import type { CliEnvironment } from '../interfaces.ts';
 
 const repeatIntervalMs = 30_000;
+const detailIntervalMs = 5000;
 
 interface ReportedWork {
   /** An `activity` has no lines of its own. A `reminder` fills the gaps between the lines of work that has some. */
   readonly kind: 'activity' | 'reminder';
   text: string;
+  /** How far the work has got. */
+  detail?: string;
   readonly ended: AbortController;
 }
 
-/** Reports one activity at a time: once it has lasted for the environment's delay, and then every 30 seconds. */
+/** Reports one activity at a time: once it has lasted for the environment's delay, and then every 30 seconds, or every five as it advances. */
 export class ProgressReporter {
   #current: ReportedWork | undefined;
 
@@ -36,6 +39,10 @@ export class ProgressReporter {
   remind(reminder: string | undefined, hasPrinted: boolean): void {
     if (reminder !== undefined && !hasPrinted && this.#current?.kind === 'reminder') this.#current.text = reminder;
     else this.#begin('reminder', reminder);
+  }
+
+  setDetail(detail: string): void {
+    if (this.#current?.kind === 'activity') this.#current.detail = detail;
   }
 
   async during<T>(activity: string, work: () => Promise<T>): Promise<T> {
@@ -63,8 +70,11 @@ export class ProgressReporter {
     for (let count = 0; !ended.aborted; count++) {
       // A reminder does not know when its work began.
       const showsDuration = count > 0 && work.kind === 'activity';
-      this.print(showsDuration ? `${work.text} (${Math.round((clock.elapsed() - beganMs) / 1000)} s so far) …` : `${work.text} …`);
-      await clock.sleep(repeatIntervalMs, ended);
+      const { text, detail } = work;
+      const notes = [detail ?? [], showsDuration ? `${Math.round((clock.elapsed() - beganMs) / 1000)} s so far` : []].flat();
+      this.print(notes.length === 0 ? `${text} …` : `${text} (${notes.join(', ')}) …`);
+      for (let waitedMs = 0; waitedMs < repeatIntervalMs && !ended.aborted && work.detail === detail; waitedMs += detailIntervalMs)
+        await clock.sleep(detailIntervalMs, ended);
     }
   }
 }

@@ -1,5 +1,6 @@
 /** Lists the actions that can take seconds, so that no command has to report their progress itself. */
 import type { CliActions } from '../interfaces.ts';
+import { formatMachineCount } from './machine-count.ts';
 import type { ProgressReporter } from './progress.ts';
 
 const inspecting = 'Inspecting Proxmox VE';
@@ -41,6 +42,7 @@ const activityByAction = {
 } as const satisfies Partial<Record<keyof CliActions, string>>;
 
 export function withProgress(actions: CliActions, progress: ProgressReporter): CliActions {
+  actions.watchMachineCount?.((count) => progress.setDetail(formatMachineCount(count)));
   const reporting = Object.entries(activityByAction).map(([name, activity]) => {
     const action = actions[name as keyof typeof activityByAction] as (...args: readonly unknown[]) => Promise<unknown>;
     return [name, (...args: readonly unknown[]) => progress.during(activity, () => action(...args))] as const;

@@ -10,7 +10,7 @@ import { cmd } from '../../model/text/rich-text.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { ignoreDiskFullError } from '../../ports/store.ts';
 import { findSelectionProblem, getGuestSkipReason } from '../../stages/guests/selection/select-guests.ts';
-import { inspectMachineOrSkip } from '../../stages/os-patching/create-stage.ts';
+import { inspectMachineOrSkip } from '../../stages/os-patching/inspection/inspect-machine.ts';
 import { readPatchHistory } from '../../stages/os-patching/inspection/withhold-updates.ts';
 import { guestToMachine } from '../../stages/os-patching/machine/machine.ts';
 import { predictWayBack, type WayBack } from '../../stages/os-patching/plan/predict-way-back.ts';
@@ -18,6 +18,7 @@ import { setupEntrySchema } from '../../config/setup-entries.ts';
 import type { ConfigFileText, Paragraph } from '../config-suggest/addition.ts';
 import { suggestAgainstObstacles } from '../config-suggest/suggest-config.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
+import { mapMachines } from '../../engine/context/each-machine.ts';
 
 const recordPath = 'setup.json';
 
@@ -93,7 +94,10 @@ export function createSetupActions(readOnly: Runtime, ports: Pick<Ports, 'store'
         const inspection = await inspectMachineOrSkip(machine, cluster, history, runtime);
         return inspection.kind === 'skipped' ? inspection : predictWayBack(machine, inspection, history, cluster, runtime);
       };
-      return Promise.all(guests.map(async (guest) => ({ guest, wayBack: await predict(guest) })));
+      return mapMachines(guests, { done: 'planned', getNode: ({ node }) => node }, runtime, async (guest) => ({
+        guest,
+        wayBack: await predict(guest),
+      }));
     },
   };
 }

@@ -17,6 +17,7 @@ import type { SkippedMachine, MachinePlan, Plan } from '../../model/plan/plan.ts
 import type { InspectedSystem } from '../../model/plan/planning-record.ts';
 import type { MachineStep, Step } from '../../model/plan/step.ts';
 import type { Argv, Host } from '../../ports/shell.ts';
+import type { MachineRole } from '../../gates/machine-health/machine-roles.ts';
 import type { RunContext } from './run-context.ts';
 import type { NodeStepHandlers, MachineStepHandlers } from './step-handler.ts';
 import type { Timeline } from '../../model/time/age.ts';
@@ -54,6 +55,10 @@ export interface Runtime {
   readonly onBug?: (machine: string, error: unknown) => void;
   /** Called with what was read about each guest or other machine that can be patched. */
   readonly onSystemInspected?: (machine: string, system: InspectedSystem) => void;
+  /** Announces some work on this many machines. The function that it returns is called as each is finished. */
+  readonly countMachines?: (done: string, total: number) => () => void;
+  /** If given, a plan leaves out the guests and other machines that would have to be inspected, except those with these titles. */
+  readonly inspectsOnly?: readonly string[];
   readonly version: string;
   /**
    * Builds a curl configuration that lets another node (`peer`) send an alert if the node that runs proxroll is not back from its reboot
@@ -140,8 +145,10 @@ export interface MachinePatchStage {
   readonly affectsNodes?: true;
   /** The command that prints example configuration for this stage's machines. */
   readonly configHintCommand?: RichText;
-  /** Returns how many machines may be patched at once. The default is four. */
-  getMaxConcurrency?(config: RunConfig): number;
+  /** Returns how many machines may be patched at once. Without a limit, `turn-pace.ts` decides. */
+  getMaxConcurrency?(config: RunConfig): number | undefined;
+  /** Returns what the machine does for others. Without that, it restarts alone. */
+  readRole?(machinePlan: MachinePlan, context: RunContext): Promise<MachineRole | undefined>;
   /** Returns a reason to skip this machine because of the results of machines that were patched earlier, or `undefined` to patch it. */
   findSkipReason?(machinePlan: MachinePlan, context: RunContext): Cause | undefined;
   /** Pauses the run if a turn that continues after a pause would now do more than the plan admits. */

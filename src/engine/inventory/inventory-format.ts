@@ -127,6 +127,15 @@ const rowSchema = z.object({
   checkedAtMs: timeMs.exactOptional(),
   readError: text.exactOptional(),
   lastListRefresh: z.object({ atMs: timeMs, error: text.exactOptional() }).exactOptional(),
+  patchStatus: z
+    .object({
+      packages: count,
+      security: count.exactOptional(),
+      restartDue: z.boolean().exactOptional(),
+      restartLeft: z.boolean().exactOptional(),
+      awaitsNextRestart: z.literal(true).exactOptional(),
+    })
+    .exactOptional(),
   lastPatchedAtMs: timeMs.exactOptional(),
   hasUpdateCommand: z.literal(true).exactOptional(),
   isReportOnly: z.literal(true).exactOptional(),

@@ -14,6 +14,8 @@ import { readMachineRecords } from '../records/record-store.ts';
 import { findBrokenRepositories, type BrokenRepositories } from '../../clients/apt/broken-repositories.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
+import { mapMachines } from '../context/each-machine.ts';
+import { openFreshLists, type FreshLists } from './fresh-lists.ts';
 import { canNodeDoWithout } from './node-repositories.ts';
 import { isRepositoryOutage } from '../../clients/apt/outages.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
@@ -24,18 +26,21 @@ export interface ListRefreshResult {
   readonly refreshed: readonly CompletedListRefresh[];
 }
 
-/**
- * Refreshes all machines concurrently.
- *
- * @param only - The selected nodes. An empty list means all.
- * @param recent - The refreshes that need not be repeated. They are part of the result.
- */
+export interface ListRefreshOptions {
+  /** The refreshes that need not be repeated. They are part of the result. */
+  readonly recent?: readonly CompletedListRefresh[];
+  /** Called with the number of machines, unless there is none to refresh. */
+  readonly onRefresh?: ((machines: number) => void) | undefined;
+  /** If this is given, lists of the last hour are kept. It is called with their refreshes, unless there are none. */
+  readonly onReuse?: ((reused: readonly CompletedListRefresh[]) => void) | undefined;
+}
+
+/** @param only - The selected nodes. An empty list means all. */
 export async function refreshPackageLists(
   runtime: Runtime,
   cluster: ClusterState,
   only: readonly string[],
-  onBegin: (machines: number) => void,
-  recent: readonly CompletedListRefresh[] = [],
+  { recent = [], onRefresh, onReuse }: ListRefreshOptions,
 ): Promise<ListRefreshResult> {
   const noWaiting = AbortSignal.abort();
   const others = isLimitedToNodes(runtime, only)
@@ -44,23 +49,39 @@ export async function refreshPackageLists(
   const nodes = runtime.stages.nodes.listRefreshes(cluster, runtime.config, only);
   // A failed refresh blocks the run if it happens on a node. On any other machine it is only a warning, because the run can skip that
   // machine.
-  const targets = [
+  const due = [
     ...nodes.map((target) => ({ target, machine: target.on.name, severity: 'blocker' as const })),
     ...others.flatMap(getStageResultsOrEmpty).map((target) => ({ target, machine: target.step.machine, severity: 'warning' as const })),
   ].filter(({ machine }) => !recent.some((refresh) => refresh.machine === machine));
-  if (targets.length > 0) onBegin(targets.length);
-  const records = await readMachineRecords(runtime.ports.store, cluster);
-  const atMs = runtime.ports.clock.now();
-  const results = await Promise.all(
-    targets.map(async ({ target, machine, severity }) => {
-      const hostShell = { shell: runtime.ports.shell, host: target.on };
-      const result = await refreshHostLists(hostShell, target.refresh, runtime.ports, { records, cluster });
-      return { machine, failures: describeRefreshFailure(target, severity, result) };
-    }),
+  const { shell, clock, store } = runtime.ports;
+  const freshLists = await openFreshLists(runtime.ports);
+  const findFresh = async ({ target, machine }: (typeof due)[number]): Promise<readonly CompletedListRefresh[]> => {
+    const atMs = await freshLists.find({ shell, host: target.on });
+    return atMs === undefined ? [] : [{ machine, atMs }];
+  };
+  const reused = onReuse === undefined ? [] : (await Promise.all(due.map(findFresh))).flat();
+  if (reused.length > 0) onReuse?.(reused);
+  const targets = due.filter(({ machine }) => !reused.some((refresh) => refresh.machine === machine));
+  if (targets.length > 0) onRefresh?.(targets.length);
+  const known = { records: await readMachineRecords(store, cluster), cluster, freshLists };
+  const results = await mapMachines(
+    targets,
+    { done: 'refreshed', getNode: ({ target }) => target.on.through?.node.name },
+    runtime,
+    async ({ target, machine, severity }) => {
+      const atMs = clock.now();
+      const result = await refreshHostLists({ shell, host: target.on }, target.refresh, runtime.ports, known);
+      return { machine, atMs, failures: describeRefreshFailure(target, severity, result) };
+    },
   );
+  await freshLists.save();
   return {
     findings: results.flatMap(({ failures }) => failures),
-    refreshed: [...recent, ...results.flatMap(({ machine, failures }) => (failures.length === 0 ? { machine, atMs } : []))],
+    refreshed: [
+      ...recent,
+      ...reused,
+      ...results.flatMap(({ machine, atMs, failures }) => (failures.length === 0 ? { machine, atMs } : [])),
+    ],
   };
 }
 
@@ -88,6 +109,7 @@ function describeRefreshFailure(
 export interface KnownMachines {
   readonly records: readonly MachineRecord[];
   readonly cluster: ClusterState;
+  readonly freshLists: FreshLists;
 }
 
 interface RefreshFailure {
@@ -111,6 +133,7 @@ export async function refreshHostLists(
   known: KnownMachines,
 ): Promise<QueryResult<RefreshFailure | undefined>> {
   const result = await tryQuery(hostShell, packageListRefreshQuery(argv));
+  await known.freshLists.noteRefresh(hostShell, result.known && result.value === undefined);
   if (!result.known) return result;
   const { name } = hostShell.host;
   const failure = result.value?.broken && { ...result.value.broken, cause: result.value.evidence, isOutage: result.value.isOutage };

@@ -18,7 +18,7 @@ import { formatUnrevertedChanges } from '../outcome/unreverted-changes.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { hasAnyNodeTurnBegun, hasTurnBegun, patchStageMachines } from '../machines/machine-turns.ts';
 import { hasInstalledPackages } from '../turns/turn-progress.ts';
-import { isMachineFinishedOrSkipped, executeMachineStep } from '../machines/turn-outcome.ts';
+import { isMachineFinishedOrSkipped } from '../machines/turn-outcome.ts';
 import { checkFinalHealth } from '../health/final-health-check.ts';
 import { revertTemporaryChanges, stopStartedGuests } from '../steps/revert-changes.ts';
 import { isLimitedToNodes } from '../context/runtime.ts';
@@ -41,6 +41,7 @@ import { CancelRequestedError } from '../requests/control-requests.ts';
 import { warnOfUnavailableSecurityUpdates } from '../approval/approved-versions.ts';
 import { hasFreshPackageLists } from '../package-lists/recent-refreshes.ts';
 import { endRejectionsOfGoneGuests } from '../machines/end-rejections.ts';
+import { executeRefreshSteps } from './refresh-steps.ts';
 import { deleteDownloads } from './delete-downloads.ts';
 import { queryAllNonNodeStages, getStageResultsOrEmpty } from '../planning/query-stages.ts';
 import { planMachines } from '../planning/build-plan.ts';
@@ -150,7 +151,7 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
   );
   if (pendingSteps.length === 0) return;
   if (planned === undefined) await context.record({ type: 'steps.planned', wave: 'refresh-machines', steps: pendingSteps });
-  const results = await Promise.allSettled(pendingSteps.map((step) => executeMachineStep(step, context)));
+  const results = await executeRefreshSteps(pendingSteps, cluster, context);
   const failed = results.find((result): result is PromiseRejectedResult => result.status === 'rejected');
   if (failed !== undefined) throw failed.reason;
 }

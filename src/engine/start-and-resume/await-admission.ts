@@ -185,7 +185,7 @@ async function observeWithPlan(
   { run, cluster: stale }: Observation,
 ): Promise<Observation> {
   const recent = selectRecentRefreshes(byCommand, { nowMs: runtime.ports.clock.now(), clockChanges: [] });
-  const { findings: refreshFailures, refreshed } = await refreshPackageLists(runtime, stale, only, () => undefined, recent);
+  const { findings: refreshFailures, refreshed } = await refreshPackageLists(runtime, stale, only, { recent });
   const cluster = await runtime.stages.nodes.discover(runtime);
   const scope = { run, only, refreshed: true as const, accepted: listRequestedAcceptances(trigger) };
   const findings = [...runtime.stages.nodes.check(cluster, runtime.config, scope), ...refreshFailures];

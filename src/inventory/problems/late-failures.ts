@@ -1,5 +1,6 @@
 /** Checks each machine once more at the first refresh after its update, its repair, or the start that has put its update to use. What has failed since opens a problem, and nothing is rolled back. */
-import { Semaphore } from 'async-mutex';
+import { mapMachines } from '../../engine/context/each-machine.ts';
+import { findGuest } from '../../stages/os-patching/storage/read-pools.ts';
 import { readRun } from '../../engine/stored-runs/stored-runs.ts';
 import { listTurnSteps } from '../../engine/turns/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
@@ -30,27 +31,34 @@ type Recheck = NonNullable<MachineRecord['recheck']>;
 export const minRecheckAgeMs = 60 * 60_000;
 /** After this long, a failure says nothing about the update any more. */
 const maxAgeMs = 7 * 24 * 60 * 60_000;
-const maxConcurrentChecks = 4;
 const nothingFound: LateFinding = { regressions: [], verdict: 'broken' };
 
-export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterState, inventory: Inventory): Promise<void> {
+/** @param only - If it is given, the other machines keep their check for a later refresh. */
+export async function recheckUpdatedMachines(
+  runtime: Runtime,
+  cluster: ClusterState,
+  inventory: Inventory,
+  only?: readonly string[],
+): Promise<void> {
   const nowMs = runtime.ports.clock.now();
   const started = await listStartedMachines(runtime, cluster);
   const noteStart = (record: MachineRecord): MachineRecord => noteUpdatesInUse(record, inventory, started.includes(record.title), nowMs);
   await updateMachineRecords(runtime.ports, (records) => records.map(noteStart), cluster);
   const getKey = ({ run, title }: Recheck): string => `${run}/${title}`;
   const found = new Map<string, UnverifiedTurn | undefined>();
-  const limit = new Semaphore(maxConcurrentChecks);
+  const isDue = ({ title, recheck }: MachineRecord): boolean => recheck !== undefined && only?.includes(title) !== false;
   const check = async ({ title, guest, recheck }: MachineRecord): Promise<void> => {
     if (recheck === undefined) return;
-    const [, release] = await limit.acquire();
+
     const result = await runOrReturnSkipReason(title, runtime, () =>
       nowMs - recheck.atMs > maxAgeMs ? nothingFound : inspect(title, recheck, cluster, runtime),
-    ).finally(release);
+    );
     // The inventory shows a machine that does not answer, and the next refresh tries again.
     if (result !== undefined && !('why' in result)) found.set(getKey(recheck), toLateDamage(recheck, result, nowMs, runtime, guest?.vmid));
   };
-  await Promise.all((await readMachineRecords(runtime.ports.store, cluster)).map(check));
+  const due = (await readMachineRecords(runtime.ports.store, cluster)).filter(isDue);
+  const getNode = ({ guest }: MachineRecord): string | undefined => findGuest(cluster, guest?.vmid)?.node;
+  await mapMachines(due, { done: 'inspected', getNode }, runtime, check);
   const runs = new Map<string, RunState>();
   for (const damage of [...found.values()].flatMap((turn) => turn ?? [])) {
     await storeLateDamage(runtime.ports.store, damage);
@@ -59,7 +67,7 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
   }
   const update = (record: MachineRecord): MachineRecord => {
     const { recheck, ...checked } = record;
-    if (recheck === undefined) return record;
+    if (recheck === undefined || !isDue(record)) return record;
     if (!found.has(getKey(recheck))) return { ...record, recheck: { ...recheck, holdsCopy: true } };
     const damage = found.get(getKey(recheck));
     if (damage !== undefined) return addLateDamage(record, damage, runs.get(damage.run));

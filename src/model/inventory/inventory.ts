@@ -11,6 +11,7 @@ import type { GuestFingerprint } from '../records/guest-fingerprint.ts';
 import type { ActiveHold } from '../holds-and-freezes/holds-and-freezes.ts';
 import type { MachineRef } from '../guests/guest-identities.ts';
 import { omitUndefined } from '../omit-undefined.ts';
+import type { MachinePatchStatus } from '../metrics.ts';
 
 export interface Inventory {
   readonly refreshedAtMs: number;
@@ -47,6 +48,8 @@ export interface InventoryRow {
   /** Why the latest refresh could not, or did not, inspect the machine or store all its data. `reading` is then old or incomplete. */
   readonly readError?: string;
   readonly lastListRefresh?: PackageListRefreshAttempt;
+  /** The summary for the metrics of a guest or machine that could be inspected. It covers only the updates that the configuration selects. */
+  readonly patchStatus?: Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue' | 'restartLeft' | 'awaitsNextRestart'>;
   readonly lastPatchedAtMs?: number;
   /** This is set if `proxroll drain` has emptied the node, and holds the time at which it became safe to work on. */
   readonly drainedSinceMs?: number;

@@ -10,11 +10,12 @@ import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { summarizePendingUpdates } from '../os-patching/inspection/inspection.ts';
-import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
+import { inspectMachineOrSkip } from '../os-patching/inspection/inspect-machine.ts';
 import { getMachineConnectionTarget, guestToMachine } from '../os-patching/machine/machine.ts';
 import { findSelectionProblem, getNotRunningSkipReason } from './selection/select-guests.ts';
 import { findMachineRecord } from '../../model/records/machine-record.ts';
 import { readPatchHistory } from '../os-patching/inspection/withhold-updates.ts';
+import { mapMachines } from '../../engine/context/each-machine.ts';
 
 /** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
 export async function listGuestUpdateStatuses(
@@ -28,40 +29,38 @@ export async function listGuestUpdateStatuses(
   const inventory = await readInventory(store);
   const storedRows = new Map(inventory.known ? inventory.value.rows.map((row) => [row.title, row]) : []);
   const history = await readPatchHistory(runtime.ports, cluster);
-  return Promise.all(
-    wanted.map(async (guest): Promise<GuestListRow> => {
-      const { vmid, kind, name, node } = guest;
-      const stored = storedRows.get(formatGuestTitle(guest));
-      const patchedAtMs = findMachineRecord(history.records, formatGuestTitle(guest))?.patchDates?.patchedAtMs ?? stored?.lastPatchedAtMs;
-      const listed = {
-        vmid,
-        kind,
-        name,
-        node,
-        named: isGuestEnrolled(guest, runtime.config),
-        ...(patchedAtMs === undefined ? {} : { patchedAtMs }),
-      };
-      const down = getNotRunningSkipReason(guest);
-      if (down !== undefined) return { ...listed, ...toListedReason(down) };
-      const machine = guestToMachine(guest, runtime.config);
-      const inspection = await inspectMachineOrSkip(machine, cluster, history, runtime);
-      const row = {
-        ...listed,
-        ...(inspection.system === undefined ? {} : { system: inspection.system.name }),
-        ...(inspection.kind === 'patchable' ? {} : toListedReason(inspection.reason)),
-        ...toListedReason(findSelectionProblem(guest, runtime.config)),
-      };
-      const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
-      if (due === undefined) return row;
-      const { packages: pending, security, restartDue } = due;
-      const hostShell = { shell, host: getMachineConnectionTarget(machine, cluster, runtime.config) };
-      const reported = inspection.system?.family.includes('debian') === true ? await readPackageListsFetchedAtMs(hostShell) : undefined;
-      const stale = explainStalePackageLists(resolvePackageListTime(reported, stored?.lastListRefresh), clock.now());
-      // Stale package lists can prove that updates are pending, but not that a guest is up to date, so a count of 0 is omitted.
-      const keepIfProven = (count: number | undefined) => (stale !== undefined && count === 0 ? undefined : count);
-      return { ...row, ...omitUndefined({ pending: keepIfProven(pending), security: keepIfProven(security), restartDue, stale }) };
-    }),
-  );
+  return mapMachines(wanted, { done: 'inspected', getNode: ({ node }) => node }, runtime, async (guest): Promise<GuestListRow> => {
+    const { vmid, kind, name, node } = guest;
+    const stored = storedRows.get(formatGuestTitle(guest));
+    const patchedAtMs = findMachineRecord(history.records, formatGuestTitle(guest))?.patchDates?.patchedAtMs ?? stored?.lastPatchedAtMs;
+    const listed = {
+      vmid,
+      kind,
+      name,
+      node,
+      named: isGuestEnrolled(guest, runtime.config),
+      ...(patchedAtMs === undefined ? {} : { patchedAtMs }),
+    };
+    const down = getNotRunningSkipReason(guest);
+    if (down !== undefined) return { ...listed, ...toListedReason(down) };
+    const machine = guestToMachine(guest, runtime.config);
+    const inspection = await inspectMachineOrSkip(machine, cluster, history, runtime);
+    const row = {
+      ...listed,
+      ...(inspection.system === undefined ? {} : { system: inspection.system.name }),
+      ...(inspection.kind === 'patchable' ? {} : toListedReason(inspection.reason)),
+      ...toListedReason(findSelectionProblem(guest, runtime.config)),
+    };
+    const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
+    if (due === undefined) return row;
+    const { packages: pending, security, restartDue } = due;
+    const hostShell = { shell, host: getMachineConnectionTarget(machine, cluster, runtime.config) };
+    const reported = inspection.system?.family.includes('debian') === true ? await readPackageListsFetchedAtMs(hostShell) : undefined;
+    const stale = explainStalePackageLists(resolvePackageListTime(reported, stored?.lastListRefresh), clock.now());
+    // Stale package lists can prove that updates are pending, but not that a guest is up to date, so a count of 0 is omitted.
+    const keepIfProven = (count: number | undefined) => (stale !== undefined && count === 0 ? undefined : count);
+    return { ...row, ...omitUndefined({ pending: keepIfProven(pending), security: keepIfProven(security), restartDue, stale }) };
+  });
 }
 
 /** The flags of a reason only matter to a run. */

@@ -20,7 +20,10 @@ import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan, PlannedSkip
 import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
 import { admitPackagesAfterPause } from './steps/changed-packages.ts';
 import { skipCommandOnlyMachines } from './machine/command-only.ts';
-import { inspectMachine } from './inspection/inspect-machine.ts';
+import { inspectMachineOrSkip } from './inspection/inspect-machine.ts';
+import { findPackageManager } from './inspection/find-package-manager.ts';
+import { mapMachines } from '../../engine/context/each-machine.ts';
+import { readGuestRole } from './dependencies/read-role.ts';
 import type { MachineInspection, PatchableMachineInspection } from './inspection/inspection.ts';
 import { getMachineConnectionTarget, getMachineId, type MachinePatchSelection, type MachineToPatch } from './machine/machine.ts';
 import { splitUniqueAndDuplicateAddresses, findMachineDependents } from './dependencies/dependents.ts';
@@ -65,7 +68,6 @@ import { skipReservedMachines } from './run-scope/reserved-machines.ts';
 import { isRestartApproved } from '../../gates/approval/approval-coverage.ts';
 import { getPackageStepName } from '../../model/packages/package-manager.ts';
 import type { MachineStageName } from '../../model/plan/machine-steps.ts';
-import { packageManagerDrivers } from './package-managers/index.ts';
 import type { RunConfig } from '../../config/run-config.ts';
 import { appendSkipReason } from '../../model/plan/skip-causes.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
@@ -83,22 +85,8 @@ interface InspectedMachine {
   readonly inspection: MachineInspection;
 }
 
-/**
- * Inspects each machine's operating system and pending updates.
- *
- * @param stop If this signal is given, the function waits for machines that are still booting, until the signal is aborted.
- */
-async function inspectMachines(
-  machines: readonly MachineToPatch[],
-  cluster: ClusterState,
-  runtime: Runtime,
-  stop?: AbortSignal,
-): Promise<readonly InspectedMachine[]> {
-  const history = await readPatchHistory(runtime.ports, cluster);
-  return Promise.all(
-    machines.map(async (machine) => ({ machine, inspection: await inspectMachineOrSkip(machine, cluster, history, runtime, stop) })),
-  );
-}
+const getNode = ({ guest }: MachineToPatch): string | undefined => guest?.node;
+const getInspectedNode = ({ machine }: InspectedMachine): string | undefined => getNode(machine);
 
 /** Inspects a machine, and reads the changelogs that decide whether its plan must announce a restart. */
 async function inspectMachineForPlan(
@@ -132,7 +120,9 @@ async function inspectAndPlan(
   planAll: (inspected: readonly InspectedMachine[]) => Promise<StagePlan>,
 ): Promise<{ readonly inspected: readonly InspectedMachine[]; readonly plan: StagePlan }> {
   const first = await addApplications(
-    await Promise.all(machines.map((machine) => inspectMachineForPlan(machine, cluster, history, runtime))),
+    await mapMachines(machines, { done: 'inspected', getNode }, runtime, (machine) =>
+      inspectMachineForPlan(machine, cluster, history, runtime),
+    ),
     cluster,
     history,
     runtime,
@@ -179,18 +169,6 @@ function listReasonsToRestart({ restart, observed }: PatchableMachineInspection)
   return observed?.awaitsNextRestart === true ? [] : valueOrDefault(restart, []);
 }
 
-/** Inspects a machine. After an unexpected error only this machine is skipped, so the others can still be patched. */
-export async function inspectMachineOrSkip(
-  machine: MachineToPatch,
-  cluster: ClusterState,
-  history: PatchHistory,
-  runtime: Runtime,
-  stop?: AbortSignal,
-): Promise<MachineInspection> {
-  const inspection = await runOrReturnSkipReason(machine.title, runtime, () => inspectMachine(machine, cluster, history, runtime, stop));
-  return 'why' in inspection ? { kind: 'skipped', reason: inspection } : inspection;
-}
-
 /**
  * Creates a stage that installs operating system updates on guests or other machines.
  *
@@ -220,10 +198,15 @@ export function createOsPatchingStage(
     steps,
     refresh: async (runtime, cluster, stop) => {
       if (runtime.config.upgrade === 'none') return [];
-      return (await inspectMachines(selectForRun(runtime, cluster).machines, cluster, runtime, stop)).flatMap(({ machine, inspection }) => {
-        if (inspection.kind === 'skipped' || inspection.tool === 'other' || inspection.commandOnly !== undefined) return [];
-        const stepWord = getPackageStepName(inspection.tool, 'refresh');
-        const refresh = packageManagerDrivers[inspection.tool].refreshArgv;
+      const history = await readPatchHistory(runtime.ports, cluster);
+      const found = await mapMachines(selectForRun(runtime, cluster).machines, { done: 'reached', getNode }, runtime, async (machine) => ({
+        machine,
+        access: await findPackageManager(machine, cluster, history, runtime, stop),
+      }));
+      return found.flatMap(({ machine, access }) => {
+        if (access === undefined || access.isSkipped) return [];
+        const stepWord = getPackageStepName(access.driver.name, 'refresh');
+        const refresh = access.driver.refreshArgv;
         const step = {
           ...createMachineStep(name, machine.title, stepWord, steps[stepWord], 'checking for updates'),
           ...getMachineId(machine),
@@ -238,7 +221,8 @@ export function createOsPatchingStage(
       if (purpose.kind === 'guest-rollback' && purpose.rollback.resumes !== undefined)
         return planResumedRestore(purpose.rollback, purpose.rollback.resumes, cluster, runtime, steps);
       if (purpose.kind === 'guest-rollback') return planRequestedRollback(purpose.rollback, cluster, runtime, steps);
-      const { machines, skippedMachines } = selectForRun(runtime, cluster);
+      const { machines: selected, skippedMachines } = selectForRun(runtime, cluster);
+      const machines = selected.filter(({ title }) => runtime.inspectsOnly?.includes(title) !== false);
       const history = await readPatchHistory(runtime.ports, cluster);
       const { inspected, plan } = await inspectAndPlan(machines, cluster, history, runtime, (all) =>
         planStage(name, all, history, cluster, runtime, steps, getSpecifics),
@@ -293,6 +277,7 @@ export function createOsPatchingStage(
       return (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps);
     },
     mustWaitForOthers: mustWaitForPoolSpace,
+    ...(name === 'guests' && { readRole: readGuestRole }),
     findHostFault: readPoolFaultOfStep,
     concludeFailure: concludeGuestFailure,
     hasLockWaitTimedOut: (step, context) => findLastLockWait(step, context)?.hasTimedOut === true,
@@ -335,7 +320,7 @@ async function planStage(
   inspected: readonly InspectedMachine[],
   history: PatchHistory,
   cluster: ClusterState,
-  runtime: Pick<Runtime, 'config' | 'onBug' | 'ports'>,
+  runtime: Pick<Runtime, 'config' | 'onBug' | 'ports' | 'countMachines'>,
   steps: OsPatchingHandlers,
   getSpecifics: (
     machine: MachineToPatch,
@@ -421,9 +406,7 @@ async function planStage(
     if ('why' in plan || plan.restart === undefined || isRestartApproved(machine.title, runtime.config.spec?.approval?.plan)) return plan;
     return { ...(await planOne({ ...machine, lacksRestartApproval: true }, inspection)), lacksApproval: true };
   };
-  const machines: PlannedMachine[] = [];
-  const skipped: SkippedMachine[] = [];
-  for (const { machine, inspection } of inspected) {
+  const plans = await mapMachines(inspected, { done: 'planned', getNode: getInspectedNode }, runtime, async ({ machine, inspection }) => {
     const subject = machine.title;
     const plan =
       inspection.kind === 'skipped'
@@ -431,9 +414,10 @@ async function planStage(
         : await runOrReturnSkipReason(subject, runtime, () =>
             planApproved(withRestartRisks(machine, inspection, cluster, runtime.config, history), inspection),
           );
-    if ('why' in plan) skipped.push({ subject, ...plan });
-    else machines.push(plan);
-  }
+    return 'why' in plan ? { subject, ...plan } : plan;
+  });
+  const machines = plans.flatMap((plan) => ('why' in plan ? [] : plan));
+  const skipped = plans.flatMap((plan): readonly SkippedMachine[] => ('why' in plan ? [plan] : []));
   // A run that only restarts does not say that nothing is pending, because it has ignored the updates.
   const listed = onlyRestarts ? skipped.filter((reason) => !isSkippedAsUpToDate(reason)) : skipped;
   return { machines, skippedMachines: listed };

@@ -23,7 +23,9 @@ async function refresh(only: readonly string[], fault?: CallFault, config: objec
   if (fault !== undefined) harness.faults.arm(fault);
   const announced: number[] = [];
   const { findings } = await harness.drive(
-    refreshPackageLists(harness.runtime, harness.context.getClusterState(), only, (machines) => void announced.push(machines)),
+    refreshPackageLists(harness.runtime, harness.context.getClusterState(), only, {
+      onRefresh: (machines) => void announced.push(machines),
+    }),
   );
   assert.deepEqual(harness.bugs, []);
   const hosts = harness.commands.filter((command) => command.endsWith(' update')).map((command) => command.split(':')[0]);
@@ -66,9 +68,7 @@ test('returns the recent refreshes and those that succeeded, and repeats none', 
   const harness = await EngineHarness.create({ world, later: [withLists] });
   harness.faults.arm({ host: 'pve2', command: 'apt-get', does: exits('E: Failed to fetch') });
   const recent = ['pve1', 'pve9', 'nas'].map((machine) => ({ machine, atMs: 1 }));
-  const { refreshed } = await harness.drive(
-    refreshPackageLists(harness.runtime, harness.context.getClusterState(), [], () => undefined, recent),
-  );
+  const { refreshed } = await harness.drive(refreshPackageLists(harness.runtime, harness.context.getClusterState(), [], { recent }));
   assert.deepEqual(
     refreshed.map(({ machine }) => machine),
     ['pve1', 'pve9', 'nas', 'pve3'],
@@ -86,7 +86,7 @@ test("records a machine's broken repository, but not a node's, until a refresh s
   });
   const listProblemsAfter = async (does?: CallFault['does']): Promise<readonly string[]> => {
     if (does !== undefined) for (const host of ['pve2', 'nas']) harness.faults.arm({ host, command: 'apt-get', does });
-    await harness.drive(refreshPackageLists(harness.runtime, harness.context.getClusterState(), [], () => undefined));
+    await harness.drive(refreshPackageLists(harness.runtime, harness.context.getClusterState(), [], {}));
     const records = await readMachineRecords(harness.runtime.ports.store);
     return records.flatMap(({ title, brokenRepositories = [] }) => brokenRepositories.map((name) => `${title}: ${name}`));
   };

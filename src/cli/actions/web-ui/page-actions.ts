@@ -196,13 +196,13 @@ async function checkForUpdates(actions: CliActions, schedule: string | undefined
   return { said: 'The check for updates is complete' };
 }
 
-/** Builds a new plan. The package lists are refreshed first, unless there is an unfinished run, which refreshes them itself. */
+/** Builds a new plan. Older package lists are refreshed first, unless there is an unfinished run, which refreshes them itself. */
 async function buildFreshPlan(actions: CliActions, schedule?: string): Promise<PlanResult> {
   const blockingRun = await findBlockingRun(actions);
   return actions.plan({
     nodes: [],
     ...(schedule === undefined ? {} : { schedule, trigger: { kind: 'timer' } }),
-    ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
+    ...(blockingRun === undefined ? { onRefresh: () => undefined, onReuse: () => undefined } : {}),
   });
 }
 

@@ -91,6 +91,8 @@ import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { completeRestartRiskFacts, selectRestartRiskQueries } from '../../../clients/linux/restart-risks.ts';
 import { updateGuestAtRisk } from '../../../engine/state-files/guests-at-risk.ts';
 import { summarizeActiveHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
+import { withReusedAptAnswers } from '../../../clients/apt/reused-answers.ts';
+import { runOrReturnSkipReason } from '../../../engine/errors/failures.ts';
 import { readOldCode } from '../restart-need/old-code.ts';
 import { findMachineRecord } from '../../../model/records/machine-record.ts';
 import { findCopyBeforeUnusedUpdate } from '../../../model/records/unused-updates.ts';
@@ -107,12 +109,24 @@ function isWorthRetrying({ kind }: ShellError, tookMs: number): boolean {
   return (kind === 'no-answer' && tookMs < quickDisconnectMs) || (kind === 'unreachable' && tookMs < quickRefusalMs);
 }
 
+/** After an unexpected error only this machine is skipped, so the others can still be patched. */
+export async function inspectMachineOrSkip(
+  machine: MachineToPatch,
+  cluster: ClusterState,
+  history: PatchHistory,
+  runtime: Runtime,
+  stop?: AbortSignal,
+): Promise<MachineInspection> {
+  const inspection = await runOrReturnSkipReason(machine.title, runtime, () => inspectMachine(machine, cluster, history, runtime, stop));
+  return 'why' in inspection ? { kind: 'skipped', reason: inspection } : inspection;
+}
+
 /**
  * Connects to a machine and determines whether it can be patched.
  *
  * @param stop If this signal is given, the function waits for the guest agent of a VM that is still booting, until the signal is aborted.
  */
-export async function inspectMachine(
+async function inspectMachine(
   machine: MachineToPatch,
   cluster: ClusterState,
   history: PatchHistory,
@@ -168,7 +182,7 @@ async function inspectReachableMachine(
   history: PatchHistory,
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<MachineInspection> {
-  const input: WithholdingInput = { machine, hostShell: { shell: ports.shell, host }, history, ports, config };
+  const input: WithholdingInput = { machine, hostShell: withReusedAptAnswers(host, ports), history, ports, config };
   if (machine.settings.upgrade === 'command') {
     const inspection = await inspectCommandOnlyMachine(machine, input.hostShell, config, ports.clock.now());
     if (inspection.kind === 'skipped') return inspection;
