@@ -60,10 +60,14 @@ function listMachinesOfPlan(run: RunState | undefined): readonly string[] {
   return [...listPlannedMachines(plan), ...(plan?.skippedMachines.map(({ subject }) => subject) ?? [])];
 }
 
-/** Returns `undefined` if the run may have touched other machines too, as the reboot of a node or a file server does. */
+/** Returns `undefined` for a schedule's run, and if the run may have touched other machines too, as the reboot of a node does. */
 export function listTargetedMachines(run: RunState): readonly string[] | undefined {
-  const { targets, nodePlans = [], machines = [] } = run.plan ?? {};
-  const isContained = targets !== undefined && nodePlans.length === 0 && machines.every(({ disrupts = [] }) => disrupts.length === 0);
+  const { targets, schedule, nodePlans = [], machines = [] } = run.plan ?? {};
+  const isContained =
+    targets !== undefined &&
+    schedule === undefined &&
+    nodePlans.length === 0 &&
+    machines.every(({ disrupts = [] }) => disrupts.length === 0);
   return isContained ? listMachinesOfPlan(run) : undefined;
 }
 

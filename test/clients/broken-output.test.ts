@@ -14,6 +14,7 @@ import { assertUnparsable, parsed } from './command-results.ts';
 
 /** For these queries, empty output is a valid result, such as no held packages or no failed units. */
 const mayBeSilent = new Set([
+  'establishedConnectionsQuery',
   'rebootRequestingPackagesQuery',
   ...['backupLogsQuery', 'finishedBackupsQuery', 'failedBackupsQuery'],
   ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],

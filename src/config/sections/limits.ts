@@ -46,12 +46,10 @@ export const limitsSchema = z
       'How many nodes may be skipped because they could not be emptied, before a run that you have started pauses. The timer goes on in any case. A node that is half patched or does not come back always pauses the run.',
     ),
     guests_at_once: z
-      .int()
-      .min(1)
-      .max(16)
-      .optional()
+      .union([z.literal('auto'), z.int().min(1).max(16)])
+      .default('auto')
       .describe(
-        'How many guests are patched at the same time. The run starts with one guest and doubles the number as they succeed. By default it ends at 4. For unrelated containers with an automatic rollback it ends at 8, and those that are only being watched do not count. VMs always restart one at a time.',
+        'How many guests are patched at the same time. The run starts with one guest and doubles the number as they succeed. With `auto` it ends at 4. For unrelated containers with an automatic rollback it ends at 8, and those that are only being watched do not count. VMs always restart one at a time.',
       ),
     moves_at_once: integerKey(
       2,

@@ -251,7 +251,7 @@ export function createOsPatchingStage(
       const { machines, skippedMachines } = select(config, cluster);
       return cluster.guests.known ? [...machines.map(({ title }) => title), ...skippedMachines.map(({ subject }) => subject)] : undefined;
     },
-    getMaxConcurrency: ({ limits }) => limits.guests_at_once,
+    getMaxConcurrency: ({ limits }) => (limits.guests_at_once === 'auto' ? undefined : limits.guests_at_once),
     findSkipReason: (machinePlan, context) => {
       const cluster = context.getClusterState();
       const hold = findNodeHoldForStep(machinePlan.steps[0], cluster);
