@@ -391,9 +391,10 @@
 #  failed_nodes: 0
 
 #   How many guests are patched at the same time. The run starts with one guest and doubles the number as they
-#   succeed. Guests are always restarted one at a time.
-#   (whole number, 1 to 16)
-#  guests_at_once: 4
+#   succeed. With `auto` it ends at 4. For unrelated containers with an automatic rollback it ends at 8, and
+#   those that are only being watched do not count. VMs always restart one at a time.
+#   (a value in one of several formats)
+#  guests_at_once: auto
 
 #   The maximum number of guests that migrate off a node, or back to it, at once. The total, including HA
 #   migrations, never exceeds `max_workers` in datacenter.cfg.

@@ -70,16 +70,9 @@ interface RowMetrics {
 }
 
 /** The last observed patch status of a machine that is not a node. */
-export interface MachinePatchStatus {
+export interface MachinePatchStatus extends UpdateCounts {
   readonly machine: string;
   readonly stage: string;
-  readonly packages: number;
-  readonly security?: number;
-  readonly restartDue?: boolean;
-  /** True if the machine needs a restart that proxroll will not perform, because the machine is skipped or must not be restarted. */
-  readonly restartLeft?: boolean;
-  /** True if only security fixes need the restart, and they are meant to wait for the next one. */
-  readonly awaitsNextRestart?: true;
   readonly version?: string;
   readonly startedAtMs?: number;
   /** If the entry describes a TLS certificate, this lists each host name with the expiry time that clients see under that name. */

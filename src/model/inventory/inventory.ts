@@ -11,7 +11,6 @@ import type { GuestFingerprint } from '../records/guest-fingerprint.ts';
 import type { ActiveHold } from '../holds-and-freezes/holds-and-freezes.ts';
 import type { MachineRef } from '../guests/guest-identities.ts';
 import { omitUndefined } from '../omit-undefined.ts';
-import type { MachinePatchStatus } from '../metrics.ts';
 
 export interface Inventory {
   readonly refreshedAtMs: number;
@@ -49,7 +48,7 @@ export interface InventoryRow {
   readonly readError?: string;
   readonly lastListRefresh?: PackageListRefreshAttempt;
   /** The summary for the metrics of a guest or machine that could be inspected. It covers only the updates that the configuration selects. */
-  readonly patchStatus?: Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue' | 'restartLeft' | 'awaitsNextRestart'>;
+  readonly patchStatus?: UpdateCounts;
   readonly lastPatchedAtMs?: number;
   /** This is set if `proxroll drain` has emptied the node, and holds the time at which it became safe to work on. */
   readonly drainedSinceMs?: number;
@@ -276,4 +275,14 @@ export function getInventoryRowId({ kind, name, vmid }: Pick<InventoryRow, 'kind
 
 export function getRowMachine({ kind, title, vmid, name }: Pick<InventoryRow, 'kind' | 'title' | 'vmid' | 'name'>): MachineRef {
   return { machine: title, ...omitUndefined({ vmid, name: (kind === 'guest' && name) || undefined }) };
+}
+
+export interface UpdateCounts {
+  readonly packages: number;
+  readonly security?: number;
+  readonly restartDue?: boolean;
+  /** True if the machine needs a restart that proxroll will not perform, because the machine is skipped or must not be restarted. */
+  readonly restartLeft?: boolean;
+  /** True if only security fixes need the restart, and they are meant to wait for the next one. */
+  readonly awaitsNextRestart?: true;
 }
