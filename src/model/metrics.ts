@@ -1,4 +1,5 @@
 /** The values that are exported to Prometheus. An unknown value is omitted and never reported as 0. */
+import type { PendingWork } from './inventory/inventory.ts';
 import type { AssessedRow } from './inventory/status.ts';
 import type { StepProgress } from './run/progress.ts';
 import type { TemporaryChange } from './run/temporary-change.ts';
@@ -70,7 +71,7 @@ interface RowMetrics {
 }
 
 /** The last observed patch status of a machine that is not a node. */
-export interface MachinePatchStatus extends UpdateCounts {
+export interface MachinePatchStatus extends PendingWork {
   readonly machine: string;
   readonly stage: string;
   readonly version?: string;

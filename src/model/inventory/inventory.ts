@@ -48,7 +48,7 @@ export interface InventoryRow {
   readonly readError?: string;
   readonly lastListRefresh?: PackageListRefreshAttempt;
   /** The summary for the metrics of a guest or machine that could be inspected. It covers only the updates that the configuration selects. */
-  readonly patchStatus?: UpdateCounts;
+  readonly patchStatus?: PendingWork;
   readonly lastPatchedAtMs?: number;
   /** This is set if `proxroll drain` has emptied the node, and holds the time at which it became safe to work on. */
   readonly drainedSinceMs?: number;
@@ -277,7 +277,7 @@ export function getRowMachine({ kind, title, vmid, name }: Pick<InventoryRow, 'k
   return { machine: title, ...omitUndefined({ vmid, name: (kind === 'guest' && name) || undefined }) };
 }
 
-export interface UpdateCounts {
+export interface PendingWork {
   readonly packages: number;
   readonly security?: number;
   readonly restartDue?: boolean;
