@@ -7,7 +7,7 @@ import { isBlockingFinding } from '../../model/run/finding.ts';
 import { formatHoldStatus } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { describeEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatScheduledRunWaitMessage } from '../../report/status/last-start.ts';
-import { formatSystemdStatusLine, formatRunStatus } from '../../report/status/status.ts';
+import { formatSystemdStatusLine, formatRunStatus, formatSystemdOutcome } from '../../report/status/status.ts';
 import { addJournaldPriority, formatRunLogLines, type RunLogLevel, formatFindingLogLines } from '../../logging/run-log.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { CliActions, RunCommandOutcome } from '../interfaces.ts';
@@ -95,6 +95,7 @@ async function executeAndLog(
   const write = (level: RunLogLevel, text: string) => session.print(addJournaldPriority({ level, text }));
   actions.setServiceStatus('inspecting Proxmox VE');
   progress.set(describeSilentServiceWork(undefined));
+  let summary: string | undefined;
   const outcome = await actions.startOrResume({
     nodes,
     targets: session.globals.targets,
@@ -112,7 +113,8 @@ async function executeAndLog(
     onEvent: (entry, state) => {
       const lines = formatRunLogLines(entry.event, state, session.globals.debug);
       for (const { level, text } of lines) write(level, text);
-      actions.setServiceStatus(formatSystemdStatusLine(state));
+      if (summary === undefined || state.plan === undefined || !entry.event.type.startsWith('step.')) summary = formatSystemdOutcome(state);
+      actions.setServiceStatus(formatSystemdStatusLine(state, summary));
       const silentWork = describeSilentServiceWork(state);
       if (silentWork === undefined) progress.remind(describeRunningWork(state), lines.length > 0);
       else progress.set(silentWork);
