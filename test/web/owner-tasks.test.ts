@@ -132,6 +132,19 @@ test('a plan whose machine has been put on hold since says so, and starts only o
   assert.doesNotMatch(await site.read('/'), /a hold has excluded/);
 });
 
+test('the rejection of an installed version ends the all-clear at once, and lifting it ends the alarm', async () => {
+  const site = await createServer();
+  await site.nights.passNights();
+  await site.type('updates --refresh');
+  await site.type('reject libexpat1 2.7.1-2+deb13u1');
+  assert.match(await site.read(wikiPage), /No current data It has not been inspected since a version that it has was rejected/);
+  assert.match((await site.readApi()).verdict, /no current data/);
+  await site.type('updates --refresh');
+  assert.match(await site.read(wikiPage), /It uses a rejected version/);
+  await site.type('reject libexpat1 --lift');
+  assert.doesNotMatch(await site.read(wikiPage), /It uses a rejected version/);
+});
+
 test('an invalid configuration ends the all-clear of every view at the next request', async () => {
   const site = await createServer();
   assert.match(await site.read('/'), /^ No problems /);

@@ -194,7 +194,9 @@ hooks: { gate: { for: run, after: /usr/local/sbin/gate } }`;
       const usual: (typeof runStates)[keyof typeof runStates] = runStates[current];
       // A failed run leaves a problem, which outranks a run that needs nobody.
       const isOutranked: boolean = usual.exit === 0 && problems !== undefined;
-      const wanted: { state: string; exit: number; badge: RegExp } = isOutranked ? { state: 'problems', exit: 6, badge: current === 'none' ? /^ Action needed / : usual.badge } : usual;
+      const wanted: { state: string; exit: number; badge: RegExp } = isOutranked
+        ? { state: 'problems', exit: 6, badge: current === 'none' ? /^ Action needed / : usual.badge }
+        : usual;
       assert.deepEqual(
         [exit, api.state, api.verdict, api.needsAttention, attention?.needsAttention, metrics.needsAttention, metrics.machineCount],
         [

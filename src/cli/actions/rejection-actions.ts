@@ -3,10 +3,13 @@ import { addRejections, liftRejections, readRejections, RejectionListError } fro
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { findRemainingWait } from '../../gates/failure-limits/remaining-wait.ts';
-import { findRejection } from '../../model/rejected-versions/rejection.ts';
+import { findRejection, listRejectionsFor } from '../../model/rejected-versions/rejection.ts';
 import { readPatchHistory } from '../../stages/os-patching/inspection/withhold-updates.ts';
 import { surveyPackageVersions } from '../../inventory/package-versions.ts';
 import { listInventoryTargets } from '../../inventory/targets.ts';
+import { updateStoredInventory } from '../../inventory/save.ts';
+import type { InventoryRow } from '../../model/inventory/inventory.ts';
+import { ignoreDiskFullError } from '../../ports/store.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { assessRejection } from '../../model/rejected-versions/rejection-request.ts';
 import { damagedRejectionsAdvice } from '../../model/rejected-versions/rejection-text.ts';
@@ -26,6 +29,16 @@ export function createRejectionActions(
   caller: string | undefined,
 ): Pick<CliActions, 'listRejections' | 'resolveRejectedMachine' | 'surveyVersions' | 'reject' | 'liftRejections' | 'findRemainingWait'> {
   const { shell, clock, store } = runtime.ports;
+  /** The machines on which the latest survey has found its version installed. */
+  let installedOn: readonly string[] = [];
+  /** The views take rejections from the inventory, and must not repeat a verdict that has just become wrong. */
+  const outdateRows = (isAffected: (row: InventoryRow) => boolean, readError: string) =>
+    ignoreDiskFullError(
+      updateStoredInventory(runtime.ports, (stored) => ({
+        ...stored,
+        rows: stored.rows.map((row) => (isAffected(row) ? { ...row, readError } : row)),
+      })),
+    );
   return {
     listRejections: async () => {
       const list = await readRejections(shell);
@@ -59,13 +72,31 @@ export function createRejectionActions(
           `it patches ${formatShortList(all.map(({ row }) => row.title))}`,
           'give --machine the name of one of those',
         );
-      return surveyPackageVersions(shell, targets, name, (machines) => assessRejection(version, [], machines).kind === 'matched');
+      const survey = await surveyPackageVersions(
+        shell,
+        targets,
+        name,
+        (machines) => assessRejection(version, [], machines).kind === 'matched',
+      );
+      const assessment = assessRejection(version, [], survey.machines);
+      // The pattern `*` only keeps a package on its installed version.
+      installedOn = assessment.kind === 'matched' && version !== '*' ? assessment.installedOn.map((one) => one.machine) : [];
+      return survey;
     },
     reject: async (request) => {
       const rejection = { ...request, ...omitUndefined({ by: caller }), atMs: clock.now() };
-      return (await refuseOnListError(addRejections(shell, [rejection])))[0];
+      const [added] = await refuseOnListError(addRejections(shell, [rejection]));
+      if (added !== undefined && installedOn.length > 0)
+        await outdateRows(({ title }) => installedOn.includes(title), 'it has not been inspected since a version that it has was rejected');
+      return added;
     },
-    liftRejections: (isLifted) => refuseOnListError(liftRejections(shell, isLifted)),
+    liftRejections: async (isLifted) => {
+      const lifted = await refuseOnListError(liftRejections(shell, isLifted));
+      const isAffected = ({ vmid, name, reading }: InventoryRow) =>
+        reading?.rejectedVersions !== undefined && listRejectionsFor(String(vmid ?? name), lifted).length > 0;
+      if (lifted.length > 0) await outdateRows(isAffected, 'it has not been inspected since a rejection was lifted');
+      return lifted;
+    },
   };
 }
 
