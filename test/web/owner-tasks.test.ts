@@ -102,6 +102,8 @@ test('holds a schedule and a guest with a date and a reason, and refuses a date 
     /^200 It is on hold until Wed/,
   );
   assert.match(await site.read('/'), /wiki ct 110 on pve1 .* on hold /);
+  assert.match(await site.read(wikiPage), /it is on hold until 2026-03-04 00:00 \(audit, by anna@pam\)/);
+  assert.doesNotMatch(await site.read(wikiPage, 'owner@pve'), /audit,/);
   assert.match(
     site.program.world.guest(110).inside?.files.get('/etc/proxroll/hold') ?? '',
     /until: 2026-03-04T00:00.*\nreason: audit, by anna@pam/,

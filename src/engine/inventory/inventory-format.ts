@@ -83,7 +83,7 @@ const rowSchema = z.object({
   fingerprint: guestFingerprintSchema.exactOptional(),
   enrolled: z.boolean(),
   exclusion: z.enum(['not-enrolled', 'excluded', 'unsupported']).exactOptional(),
-  hold: z.object({ path: text, node: text.exactOptional(), untilMs: timeMs.exactOptional() }).exactOptional(),
+  hold: z.object({ path: text, node: text.exactOptional(), untilMs: timeMs.exactOptional(), reason: text.exactOptional() }).exactOptional(),
   isStopped: z.literal(true).exactOptional(),
   lastRunningAtMs: timeMs.exactOptional(),
   runningSinceMs: timeMs.exactOptional(),

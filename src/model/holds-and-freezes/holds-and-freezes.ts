@@ -128,6 +128,8 @@ export interface ActiveHold {
   readonly path: string;
   /** It is missing if the hold lasts until it is removed. */
   readonly untilMs?: number;
+  /** Why and by whom it was set, as far as its file says. */
+  readonly reason?: string;
 }
 
 export function summarizeActiveHold(
@@ -136,8 +138,10 @@ export function summarizeActiveHold(
 ): ActiveHold | undefined {
   const file = findActiveHold(files, nowMs);
   if (file === 'none') return undefined;
-  const untilMs = Math.max(...parseHoldPeriods(file.text).flatMap((period) => (includesTime(period, nowMs) ? period.untilMs : [])));
-  return { path: file.path, ...(untilMs === Infinity ? {} : { untilMs }) };
+  const periods = parseHoldPeriods(file.text).filter((period) => includesTime(period, nowMs));
+  const untilMs = Math.max(...periods.map((period) => period.untilMs));
+  const reason = toSingleLine((periods[0]?.text ?? '').replaceAll(/^(from:.*|until:.*|reason:)/gm, '').trim());
+  return { path: file.path, ...(untilMs === Infinity ? {} : { untilMs }), ...(reason === '' ? {} : { reason }) };
 }
 
 /** Returns the first hold file that is in force, or else the first with a period that begins later. */

@@ -18,6 +18,6 @@ export function applyHoldReadings(row: InventoryRow, readings: readonly HoldRead
 function applyHoldReading(row: InventoryRow, { node, vmid, hold }: HoldReading): InventoryRow {
   if (node === undefined ? row.vmid !== vmid : row.node !== node) return row;
   if (row.hold !== undefined && row.hold.node !== node) return hold === undefined || node !== undefined ? row : { ...row, hold };
-  if (row.hold?.path === hold?.path && row.hold?.untilMs === hold?.untilMs) return row;
+  if (row.hold?.path === hold?.path && row.hold?.untilMs === hold?.untilMs && row.hold?.reason === hold?.reason) return row;
   return hold === undefined ? releaseHold(row) : { ...row, hold: { ...hold, ...omitUndefined({ node }) } };
 }

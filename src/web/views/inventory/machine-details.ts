@@ -78,7 +78,7 @@ function listFacts(
   const skipped =
     row.hold === undefined
       ? skipReason && rich`skipped: ${joinText([skipReason.why, skipReason.fix ?? ''].filter(Boolean), '; next: ')}`
-      : `skipped: it is ${describeRowHold(row.hold)}${row.hold.node === undefined && skipReason !== undefined && !isRestricted ? ` (${String(skipReason.why)})` : ''}`;
+      : `skipped: it is ${describeRowHold(row.hold)}${row.hold.reason === undefined ? '' : ` (${row.hold.reason})`}`;
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
   const restartNote = advice === undefined ? '' : rich`, but not restarted for this${isRestricted ? '' : rich`; next: ${advice}`}`;
   const sourceAdvice = isOutOfSupport ? undefined : findFixSourceAdvice(row, whyUnknown);
