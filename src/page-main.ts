@@ -12,7 +12,7 @@ import { createHttpClient } from './adapters/network/http-client.ts';
 import { startWebServer } from './adapters/network/web-server.ts';
 import { createSystemClock } from './adapters/process/system-clock.ts';
 import { createWebUiRequestHandler } from './web/routes.ts';
-import { parseWebUiActionResult } from './web/page-actions.ts';
+import { parseWebUiActionResult, takeCountLine } from './web/page-actions.ts';
 import { cmd, rich } from './model/text/rich-text.ts';
 import { readFileVersion } from './adapters/files/file-version.ts';
 
@@ -40,12 +40,15 @@ const requestHandler = createWebUiRequestHandler({
   http: createHttpClient(),
   clock,
   secret: createHash('sha256').update(key).digest('hex'),
-  sendAction: (request) =>
-    requestOverUnixSocket(actionSocketPath, JSON.stringify(request)).then(parseWebUiActionResult, (error: Error) => ({
-      refused: 'cannot reach the proxroll service that carries out actions from the web UI',
-      evidence: error.message,
-      advice: rich`run this on the node: ${cmd`proxroll web on`}`,
-    })),
+  sendAction: (request, onCount) =>
+    requestOverUnixSocket(actionSocketPath, JSON.stringify(request), (line) => takeCountLine(line, onCount)).then(
+      parseWebUiActionResult,
+      (error: Error) => ({
+        refused: 'cannot reach the proxroll service that carries out actions from the web UI',
+        evidence: error.message,
+        advice: rich`run this on the node: ${cmd`proxroll web on`}`,
+      }),
+    ),
   isServiceActive: () => Promise.resolve(isActive('proxroll.service')),
   isSummaryBeingSaved: () => isActive('proxroll-page-status.service'),
 });

@@ -16,7 +16,8 @@ import { ProgressReporter } from './output/progress.ts';
 import { withProgress } from './output/slow-actions.ts';
 import type { GuestIdentities } from '../model/guests/guest-identities.ts';
 
-/** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
+/** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */ import type { MachineCount } from './output/machine-count.ts';
+
 const maxLineWidth = 110;
 
 export class CliSession {
@@ -30,6 +31,8 @@ export class CliSession {
   jsonResult: object | undefined;
   /** The command whose `--help` a usage error suggests, such as `proxroll history node`. */
   commandName = 'proxroll';
+  /** Gets the count of finished machines instead of `progress`. The root helper of the web UI has no terminal to show it on. */
+  onMachineCount: ((count: MachineCount) => void) | undefined;
 
   /** Reports slow work on stderr. The service has its own reporter, which writes to its log. */
   readonly progress: ProgressReporter;
@@ -88,6 +91,11 @@ export class CliSession {
 
   async #connect(config: Config, scope: CliRequiredAccess): Promise<CliActions> {
     const connect = () => this.environment.connect(this.globals, config, scope);
+    if (this.onMachineCount !== undefined) {
+      const actions = await connect();
+      actions.watchMachineCount?.(this.onMachineCount);
+      return actions;
+    }
     if (this.inService || this.environment.progressDelayMs === undefined) return connect();
     return withProgress(await this.progress.during('Checking this node', connect), this.progress);
   }

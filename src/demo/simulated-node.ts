@@ -61,7 +61,7 @@ export class SimulatedNode {
   }
 
   /** Runs a proxroll command, and returns what it printed to stdout. */
-  async runCommand(argv: readonly string[], page?: Partial<CliEnvironment['page']>): Promise<string> {
+  async runCommand(argv: readonly string[], page?: Partial<CliEnvironment['page']>, onPrint?: (text: string) => void): Promise<string> {
     const [world, { node }] = [this.#world, this.#options];
     const ports: Ports = {
       shell: createSimShell(world, { ownNode: node, hooks: [this.#timer, this.#systemd] }),
@@ -74,7 +74,14 @@ export class SimulatedNode {
     let output = '';
     await runCli(
       argv,
-      this.#buildEnvironment(ports, (text) => (output += text), page),
+      this.#buildEnvironment(
+        ports,
+        (text) => {
+          output += text;
+          onPrint?.(text);
+        },
+        page,
+      ),
     );
     return output;
   }

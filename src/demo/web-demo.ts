@@ -10,7 +10,7 @@ import { markup } from '../report/html/markup.ts';
 import type { Clock } from '../ports/clock.ts';
 import { verifyLogin } from '../web/auth/login.ts';
 import { buildHtmlResponse, type WebUiRequest, type WebUiResponse } from '../web/http-messages.ts';
-import { parseWebUiActionResult, type WebUiActionRequest } from '../web/page-actions.ts';
+import { parseWebUiActionResult, takeCountLine, type WebUiActionRequest } from '../web/page-actions.ts';
 import { createWebUiRequestHandler } from '../web/routes.ts';
 import { renderPageLayout } from '../web/views/layout.ts';
 import { backdateInventory, demoCluster, getNextSundayRunMs, lastWeeksWorld } from './demo-cluster.ts';
@@ -50,12 +50,16 @@ export async function startWebDemo({ seed, speed, version, clock, onError }: Web
   const node = await prepareNode({ ...options, startMs: clock.now() }, clock);
   const pageClock: Clock = { now: () => node.clock.now(), elapsed: () => clock.elapsed(), sleep: (ms, signal) => clock.sleep(ms, signal) };
   let pendingActions = 0;
-  const sendAction = async (request: WebUiActionRequest) => {
+  const sendAction = async (request: WebUiActionRequest, onCount?: (count: string) => void) => {
     pendingActions++;
-    const output = await node.runCommand(['web', 'act'], {
-      readLine: () => Promise.resolve(JSON.stringify(request)),
-      login: (ticket, from, listResources) => verifyLogin({ http: demoProxmoxApi, clock: pageClock }, ticket, from, listResources),
-    });
+    const output = await node.runCommand(
+      ['web', 'act'],
+      {
+        readLine: () => Promise.resolve(JSON.stringify(request)),
+        login: (ticket, from, listResources) => verifyLogin({ http: demoProxmoxApi, clock: pageClock }, ticket, from, listResources),
+      },
+      (line) => takeCountLine(line, onCount),
+    );
     pendingActions--;
     return parseWebUiActionResult(output);
   };

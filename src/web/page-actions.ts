@@ -161,7 +161,21 @@ const resultSchema = z.union([
 
 export type WebUiActionResult = Readonly<z.infer<typeof resultSchema>>;
 
-export function parseWebUiActionResult(line: string): WebUiActionResult {
+/** A slow action prints such a line for each machine that it finishes, before its result. */
+export function formatCountLine(count: string): string {
+  return `${JSON.stringify({ count })}\n`;
+}
+
+/** Passes the count on, and returns true, if the line has one. */
+export function takeCountLine(line: string, onCount: (count: string) => void = () => undefined): boolean {
+  const [, count] = /^\{"count":"([^"]*)"\}$/.exec(line.trim()) ?? [];
+  if (count !== undefined) onCount(count);
+  return count !== undefined;
+}
+
+/** Parses the last line of the root helper's output. */
+export function parseWebUiActionResult(output: string): WebUiActionResult {
+  const line = output.trimEnd().split('\n').at(-1) ?? '';
   try {
     const parsed = resultSchema.safeParse(restoreCommands(JSON.parse(line)));
     if (parsed.success) return parsed.data;

@@ -283,6 +283,8 @@ export interface BackgroundRequest {
    * response.
    */
   readonly isRedacted: boolean;
+  /** How far the root helper has got, such as `12 of 20 machines inspected`. */
+  readonly count?: string;
   /** When the root helper answered. It is missing while the request is in progress. */
   readonly answeredAtMs?: number;
   readonly refusal?: Extract<WebUiActionResult, { refused: string }>;

@@ -47,8 +47,8 @@ export interface RootHelperClient {
   perform(request: WebUiActionRequest, account: WebAccount): Promise<WebUiActionResult>;
 }
 
-interface RootHelperPorts {
-  readonly sendAction: (request: WebUiActionRequest) => Promise<WebUiActionResult>;
+export interface RootHelperPorts {
+  readonly sendAction: (request: WebUiActionRequest, onCount?: (count: string) => void) => Promise<WebUiActionResult>;
   readonly clock: Clock;
 }
 
@@ -105,7 +105,8 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
     const target = 'target' in request.wish ? { target: request.wish.target } : {};
     const current = { action, ...target, sinceMs: clock.now(), by: name, isRedacted: getClusterVisibility(permissions) !== 'full' };
     background = current;
-    const pending = sendAction(request).then((result) => {
+    // The count would tell a restricted account how many machines there are.
+    const pending = sendAction(request, (count) => (background = current.isRedacted ? current : { ...current, count })).then((result) => {
       background = {
         ...current,
         answeredAtMs: clock.now(),

@@ -20,7 +20,7 @@ import { createDashboardStatusRoute } from './status-api/status-route.ts';
 import { dashboardStatusPath } from './status-api/status-schema.ts';
 import { httpSecurityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest, type WebUiTextResponse } from './http-messages.ts';
 import { parsePackageSelection } from './package-selection.ts';
-import { parseWebUiAction, type WebUiAction, type WebUiActionResult, type WebUiActionRequest } from './page-actions.ts';
+import { parseWebUiAction, type WebUiAction, type WebUiActionResult } from './page-actions.ts';
 import {
   findUnfinishedDisplayedRun,
   isPlanNewerThanRun,
@@ -36,7 +36,7 @@ import {
   type WebUiStoredData,
   type WebUiViewData,
 } from './page-data.ts';
-import { createRootHelperClient } from './root-helper-client.ts';
+import { createRootHelperClient, type RootHelperPorts } from './root-helper-client.ts';
 import { findNextSchedule, scheduleNameSchema, selectTimerFacts } from './schedule-facts.ts';
 import { parseTableSelection } from './table-selection.ts';
 import type { WebUiUser } from './views/buttons.ts';
@@ -76,7 +76,7 @@ export interface WebUiDependencies {
   /** The key from which CSRF tokens are derived. Only this process knows it, and it survives restarts. */
   readonly secret: string;
   /** Sends an action to the root helper, which checks the permissions again and performs it. */
-  readonly sendAction: (request: WebUiActionRequest) => Promise<WebUiActionResult>;
+  readonly sendAction: RootHelperPorts['sendAction'];
   readonly isServiceActive: () => Promise<boolean>;
   /** True while systemd has the summary of the schedules renewed, which it does after a change that no proxroll command has made. */
   readonly isSummaryBeingSaved?: () => boolean;

@@ -1,4 +1,4 @@
-/** Sends one line to a Unix socket and reads one line in response. */
+/** Sends one line to a Unix socket and reads one line in response, after any that report progress. */
 import { connect } from 'node:net';
 import type { Readable } from 'node:stream';
 
@@ -11,21 +11,23 @@ const maxLineLength = 1024 * 1024;
 /**
  * Sends one line to a Unix socket and returns the first line of the response.
  *
+ * @param takeProgress - Returns true for a line that only reports progress, which is skipped.
  * @throws a Node.js system error if nothing listens on the socket.
  */
-export async function requestOverUnixSocket(path: string, line: string): Promise<string> {
+export async function requestOverUnixSocket(path: string, line: string, takeProgress?: (line: string) => boolean): Promise<string> {
   const socket = connect(path);
   await new Promise<void>((resolve, reject) => socket.once('connect', resolve).once('error', reject));
   socket.write(`${line}\n`);
-  return readFirstLine(socket);
+  return readFirstLine(socket, takeProgress);
 }
 
 /** Reads a stream up to its first line break. If the stream ends early or the line is too long, the text read so far is returned. */
-export async function readFirstLine(stream: Readable): Promise<string> {
+export async function readFirstLine(stream: Readable, isSkipped: (line: string) => boolean = () => false): Promise<string> {
   stream.setEncoding('utf8');
   let text = '';
   for await (const chunk of stream as AsyncIterable<string>) {
     text += chunk;
+    for (let end = text.indexOf('\n'); end >= 0 && isSkipped(text.slice(0, end)); end = text.indexOf('\n')) text = text.slice(end + 1);
     if (text.includes('\n') || text.length > maxLineLength) break;
   }
   return text.split('\n')[0] ?? '';

@@ -6,6 +6,8 @@ import { handleWebUiActionRequest } from '../actions/web-ui/page-actions.ts';
 import { publishChange, renewWebUiSummary } from '../actions/web-ui/page-summary.ts';
 import type { CliSession } from '../session.ts';
 import { webUiOutput } from '../json/setup.ts';
+import { formatMachineCount } from '../output/machine-count.ts';
+import { formatCountLine } from '../../web/page-actions.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
 
 /** These commands change what the web server cannot read itself: the holds, the approvals, the requests to a run, and the timer. */
@@ -59,6 +61,7 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
     .description('perform an action requested in the web UI (used by proxroll-page-act@.service)')
     .action(async () => {
       const { readLine, login } = session.environment.page;
+      session.onMachineCount = (count) => session.environment.out.write(formatCountLine(formatMachineCount(count)));
       const answer = await handleWebUiActionRequest(session, await readLine(), login);
       session.environment.out.write(`${JSON.stringify(addCommandRanges(answer))}\n`);
     });

@@ -42,8 +42,8 @@ export function renderStartNotices(data: WebUiViewData): SafeHtml {
 export function renderRequest(data: WebUiViewData): SafeHtml {
   const request = findCurrentRequest(data);
   if (request === undefined) return emptyHtml;
-  const { action, sinceMs, by, refusal } = request;
-  const origin = `Requested by ${by} at ${formatTimeOfDay(sinceMs)}.`;
+  const { action, sinceMs, by, refusal, count } = request;
+  const origin = `${count === undefined ? '' : `${count}. `}Requested by ${by} at ${formatTimeOfDay(sinceMs)}.`;
   if (refusal !== undefined) return renderNote('bad', refusal.refused, refusal.evidence, renderAdviceAsSentence(refusal.advice), origin);
   if (isCheckRunning(data)) return markup`<p class="note live"><b>Checking for updates&hellip;</b> ${origin}</p>`;
   if ((action === 'plan' || action === 'plan-rollback') && request.answeredAtMs === undefined)
