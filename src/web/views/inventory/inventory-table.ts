@@ -149,7 +149,7 @@ function renderRelease({ row: { release }, isOutOfSupport }: SummarizedRow, nowM
 
 function renderUpdateCount({ row, counts, lastKnownCounts }: SummarizedRow, unknown: SafeHtml): SafeHtml {
   const outdated = countApplicationUpdates(row);
-  const applications = renderSmall(outdated === 0 ? '' : pluralize(outdated, 'application update'));
+  const applications = renderSmall(outdated === 0 ? '' : pluralize(outdated, 'app'));
   if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.pending)} ${applications}`;
   const held = row.reading?.heldPackages.length ?? 0;
   return markup`${counts.pending} ${renderSmall(held === 0 ? '' : `${held} held`)} ${applications}`;
