@@ -87,7 +87,7 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
       await tab.locator('#now .badge', { hasText: 'Running' }).waitFor();
       await tab.locator('.node .guests').first().waitFor();
       await demo.runUntil(/Last run: .*Ended just now/, /pve2 node Up to date/);
-      await tab.locator('#result', { hasText: /^Last run: .*3 nodes, \d+ guests and 1 external machine patched .*Ended/s }).waitFor();
+      await tab.locator('#result', { hasText: /^Last run: .*3 nodes, \d+ guests and 1 external machine patched.*Ended/s }).waitFor();
       await tab.locator('#now', { hasText: /Next run: Sun/ }).waitFor();
       await tab.getByText('shop was rolled back and works').first().waitFor();
       await tab.locator('.inventory tr', { hasText: /^pve2 nodeUp to date/ }).waitFor();

@@ -36,7 +36,7 @@ export function createRejectionActions(
     ignoreDiskFullError(
       updateStoredInventory(runtime.ports, (stored) => ({
         ...stored,
-        rows: stored.rows.map((row) => (isAffected(row) ? { ...row, readError } : row)),
+        rows: stored.rows.map((row) => (isAffected(row) ? outdateRow(row, readError) : row)),
       })),
     );
   return {
@@ -98,6 +98,12 @@ export function createRejectionActions(
       return lifted;
     },
   };
+}
+
+function outdateRow(row: InventoryRow, readError: string): InventoryRow {
+  if (row.reading === undefined) return row;
+  const { rejectedVersions: _outdated, ...reading } = row.reading;
+  return { ...row, reading, readError };
 }
 
 async function refuseOnListError<T>(change: Promise<T>): Promise<T> {
