@@ -29,6 +29,7 @@ export function buildRebootNotification(state: RunState, step: RebootStep, atMs:
     ...getNotificationRunFields(state, atMs),
     kind: 'reboot',
     severity: 'info',
+    reboots: [step.machine],
     ...(step.machine === state.node ? { isOwnReboot: true } : {}),
     outcome: `${step.machine} is about to reboot${step.by === undefined ? '' : `, as a ${fastRebootLabels[step.by]}`}`,
     text: step.machine === state.node ? 'proxroll runs on this node and will resume automatically after the reboot.' : '',

@@ -90,7 +90,10 @@ export function buildUpcomingRunNotification(
   { startsMs, isNameShared, plan, findings, approval, earlier }: UpcomingRun,
 ): NotificationMessage {
   const { nodePlans } = plan;
-  const base = { ...origin, ...omitUndefined({ schedule: plan.schedule?.name }), atMs, kind: 'planned' as const };
+  const reboots = listPlannedReboots(plan).flatMap(({ kind, title, certainty }) =>
+    kind === 'node' && certainty === 'certain' ? title : [],
+  );
+  const base = { ...origin, ...omitUndefined({ schedule: plan.schedule?.name }), atMs, kind: 'planned' as const, reboots };
   const when = formatWeekdayTime(startsMs);
   const counts = formatMachineCounts(listPlannedTurns(plan));
   const what = `${when}: ${counts}`;

@@ -262,7 +262,7 @@ test('the notice of a skipped node quotes the error, and says that a repair stil
   );
 });
 
-test('the end of one problem explains the one that remains', () => {
+test('the end of one problem names the one that remains', () => {
   const problem = {
     machine: 'nas',
     kind: 'repository',
@@ -277,7 +277,8 @@ test('the end of one problem explains the one that remains', () => {
   }));
   const { mail } = readLastMessage({ messages: [{ ...emptyResult, plain: describeResolution(ended, 0) }] });
   assert.match(mail, /^pi is no longer being skipped, but nas still has a problem /);
-  assert.match(mail, /Still open from before: nas has a broken package repository\. Its key has expired\. Renew it\./);
+  assert.match(mail, /An earlier problem is still open on nas\./);
+  assert.doesNotMatch(mail, /key has expired/);
 });
 
 test('a guest that has just gone down heads the reminder of a lesser problem, but does not ring again', () => {

@@ -1,5 +1,4 @@
 /** Listeners turn the events of a run into notifications and metrics. They never make it fail, and delay it only where it asks to wait for them. */
-import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { resolveProxmoxWebUrl } from '../../model/network/address.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { getLocalShell } from '../../engine/schedules/timer-state.ts';
@@ -42,6 +41,8 @@ import {
   buildNodeReturnedNotification,
 } from '../../notifications/blocked-messages.ts';
 import { buildRunFailedNotification } from '../../notifications/failure-message.ts';
+import { isRebootExpected } from './notifications/announced-reboots.ts';
+import { ignoreFileError } from '../../ports/store.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -107,10 +108,6 @@ export function createNotificationListener(
   };
   const getTimes = (name: string): readonly string[] => (runtime && findSchedule(runtime.config, name))?.times ?? [];
   const asksForNotices = (name: string): boolean => scopes[name]?.announce_runs === true;
-  const announcesEveryRun = (name: string): boolean =>
-    runtime !== undefined &&
-    findSchedule(runtime.config, name)?.config.announce_runs === true &&
-    (asksForNotices(name) || !startsMoreThanWeekly(getTimes(name)));
   const news = createNewsFilter({
     alarms,
     clock,
@@ -166,8 +163,11 @@ export function createNotificationListener(
       if (entry.event.type !== 'run.paused') {
         const message = buildJournalEventNotification(entry, state);
         const { trigger, plan } = state;
-        if (message?.kind === 'reboot' && isRebootExpected(state, announcesEveryRun(getScheduleName(state))))
-          return notify({ ...message, isRoutine: true });
+        if (message?.kind === 'reboot' && trigger === 'timer' && runtime !== undefined)
+          return notifyNews(async () => {
+            const isExpected = await isRebootExpected(runtime.ports.store, message, state).catch(ignoreFileError);
+            return [isExpected === true ? { ...message, isRoutine: true } : message];
+          });
         return message?.kind === 'started' && trigger === 'timer' && plan !== undefined
           ? notifyNews(() => news.filterStart(message, plan))
           : notify(message);
@@ -273,11 +273,6 @@ export function createNotificationListener(
       return pending.then(() => notifier.close(isUrgent ? urgentFlushTimeoutMs : flushTimeoutMs));
     },
   };
-}
-
-/** The notice of a scheduled run has announced its reboots, so they are news only if somebody must unlock a machine afterwards. */
-function isRebootExpected(state: RunState, isAnnounced: boolean): boolean {
-  return state.trigger === 'timer' && isAnnounced && !state.warnings.some(({ needsUnlock }) => needsUnlock === true);
 }
 
 function withOutcomes(message: NotificationMessage | undefined, state: RunState): NotificationMessage | undefined {

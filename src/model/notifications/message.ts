@@ -50,6 +50,8 @@ export interface NotificationMessage {
   readonly severity: NotificationSeverity;
   /** Set on a `reboot` notification if the node that reboots is the one that runs proxroll. */
   readonly isOwnReboot?: true;
+  /** The nodes whose reboot a `planned` or `reboot` notification announces. */
+  readonly reboots?: readonly string[];
   /** Set if the notification is about a run whose plan was empty. */
   readonly hadEmptyPlan?: true;
   /** The cluster name, or an empty string if it is unknown. A standalone node uses its own name. */

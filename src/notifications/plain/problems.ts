@@ -3,13 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Paragraph, ParagraphLevel, Statement } from '../../model/notifications/paragraph.ts';
 import { problemKinds, type ProblemKind } from '../../model/records/machine-record.ts';
 import { omitRepeatedProblems, worksAfterRollback, type MachineProblem } from '../../model/records/open-problems.ts';
-import { formatDays } from '../../model/text/format.ts';
+import { formatDays, formatShortList } from '../../model/text/format.ts';
 import { describeProblem, type Predicates } from '../../report/status/problem-text.ts';
 import { type Alert, getAlertMachine } from '../news-and-reminders.ts';
 import { capitalize, toInstructions, toSentence } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 import { describeLeftSnapshot, leftSnapshotAdvice, type LeftSnapshot } from '../../model/copies/copy-text.ts';
-import { rich, type RichText } from '../../model/text/rich-text.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { type MachineRef, getShortName } from '../../model/guests/guest-identities.ts';
@@ -130,6 +130,15 @@ function markAsEarlier(prefix: string, level: ParagraphLevel, { headline, fullHe
   };
 }
 
+/** An earlier problem has had its own message, so one line names the machines. That keeps good news from reading as an all-clear. */
+export function nameEarlierProblems(open: readonly Paragraph[]): readonly Paragraph[] {
+  if (open.length === 0) return [];
+  const named = new Map(open.flatMap(({ machines = [], names }) => machines.map((title, at) => [title, names?.[at] ?? title] as const)));
+  const [machines, names] = [[...named.keys()], [...named.values()]];
+  const headline = `An earlier problem is still open on ${formatShortList(names)}`;
+  return [{ ...buildParagraph('known', headline, [], cmd`proxroll status`), machines, names, isEarlier: true }];
+}
+
 export function describeOpenAlerts(alerts: readonly Alert[], nowMs: number): readonly Paragraph[] {
   const problems = alerts.flatMap(({ problem }) => problem ?? []);
   return [
@@ -140,22 +149,24 @@ export function describeOpenAlerts(alerts: readonly Alert[], nowMs: number): rea
   ];
 }
 
-/**
- * A recent problem comes last, unless it is urgent, and then it does not ring again. It is not left out, because one that follows from
- * another has had no message of its own.
- */
+/** A recent problem has just had its own message, so it gets one line. One that follows from another has had none, and comes last. */
 export function describeReminders(alerts: readonly Alert[], nowMs: number): readonly Paragraph[] {
   const problems = omitRepeatedProblems(alerts.flatMap(({ problem }) => problem ?? []));
   const distinct = alerts.filter(({ problem }) => problem === undefined || problems.includes(problem));
-  const recent = distinct.filter(({ sinceMs }) => nowMs - sinceMs < recentMs);
-  const due = distinct.filter((alert) => !recent.includes(alert));
-  const recentParagraphs = describeOpenAlerts(recent, nowMs);
-  const urgent = due.length === 0 ? [] : recentParagraphs.filter(({ level }) => level === 'urgent');
-  return [
-    ...urgent.map((one) => markAsEarlier('Still open from before:', 'important', one)),
-    ...describeWithAge(due, nowMs),
-    ...recentParagraphs.filter((one) => !urgent.includes(one)),
-  ];
+  const due = distinct.filter(({ sinceMs }) => nowMs - sinceMs >= recentMs);
+  const recent = distinct.filter((alert) => !due.includes(alert));
+  const told = due.length === 0 ? [] : recent.filter(({ problem, isConsequence }) => problem !== undefined && isConsequence !== true);
+  const others = recent.filter((alert) => !told.includes(alert));
+  // What is down still comes first, but does not ring again.
+  const named = describeOpenAlerts(told, nowMs).map((one) =>
+    markAsEarlier('Still open from before:', one.level === 'urgent' ? 'important' : 'known', {
+      ...one,
+      details: [],
+      advice: statusAdvice,
+      members: [],
+    }),
+  );
+  return [...named, ...describeWithAge(due, nowMs), ...describeOpenAlerts(others, nowMs)];
 }
 
 /** The subject says how old its problem is, so that a reminder does not read like a new failure. */
@@ -229,12 +240,13 @@ function describeEnds(ended: readonly Alert[]): readonly Paragraph[] {
 
 export function describeResolution(ended: readonly Alert[], nowMs: number): readonly Paragraph[] {
   const isSettled = ended.every(({ remaining, leftSnapshot }) => remaining === undefined && leftSnapshot === undefined);
-  const remaining = ended.flatMap(({ remainingProblem }) => remainingProblem ?? []);
-  // The sentence about an end already names what remains, so it stays the subject.
-  const details = describeEarlierProblems(remaining, nowMs).map((one): Paragraph => ({ ...one, level: 'known' }));
+  const remaining = describeEarlierProblems(
+    ended.flatMap(({ remainingProblem }) => remainingProblem ?? []),
+    nowMs,
+  );
   return [
     ...describeEndedAlerts(ended),
-    ...details,
+    ...nameEarlierProblems(remaining),
     ...(isSettled ? [buildParagraph('minor', 'You need to do nothing more about this')] : []),
   ];
 }

@@ -39,15 +39,16 @@ const messageSchema = z
       .optional(),
     schedule: z.string().optional(),
     plain: z.array(paragraphSchema).optional(),
+    reboots: z.array(z.string()).optional(),
     reportUrl: z.string().optional(),
     code: z.string().optional(),
     links: z.array(z.object({ label: z.string(), url: z.string() })).optional(),
     runOutcome: z.enum(runOutcomes).optional(),
     machines: z.array(z.object({ name: z.string(), outcome: z.enum(machineOutcomes) })).optional(),
   })
-  .transform(({ run, schedule, plain, reportUrl, code, links, runOutcome, machines, ...required }) => ({
+  .transform(({ run, schedule, plain, reboots, reportUrl, code, links, runOutcome, machines, ...required }) => ({
     ...required,
-    ...omitUndefined({ run, schedule, plain, reportUrl, code, links, runOutcome, machines }),
+    ...omitUndefined({ run, schedule, plain, reboots, reportUrl, code, links, runOutcome, machines }),
   }));
 
 const entrySchema = z.object({ id: z.string(), receiver: z.string(), claimedAtMs: z.number().optional(), message: messageSchema });

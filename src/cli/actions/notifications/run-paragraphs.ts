@@ -1,6 +1,4 @@
 /** Gives the messages about a run's pause or end the paragraphs that need more than its journal. */
-import { formatShortList } from '../../../model/text/format.ts';
-import { cmd } from '../../../model/text/rich-text.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { listUnfinishedRuns } from '../../../engine/stored-runs/stored-runs.ts';
@@ -15,6 +13,7 @@ import { isWeeklyResult, readWeekSummary } from './week-summary.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { adviseOnSaves, describeSaves, summarizeSaves } from '../../../model/copies/saves.ts';
 import { buildParagraph } from '../../../notifications/plain/sentences.ts';
+import { nameEarlierProblems } from '../../../notifications/plain/problems.ts';
 
 export function addPauseParagraphs(message: NotificationMessage, state: RunState): NotificationMessage {
   return message.kind === 'paused' ? { ...message, plain: describePausedRunWithFailures(state, message.atMs) } : message;
@@ -40,21 +39,14 @@ export async function addResultParagraphs(
   };
 }
 
-/**
- * An earlier problem has had its own message and has its weekly reminder, so a result only names its machine. That keeps good news from
- * reading as an all-clear. A rollback that has worked is not even named.
- */
+/** An earlier problem has its weekly reminder, so a result only names its machine. A rollback that has worked is not even named. */
 function summarizeEarlierProblems(paragraphs: readonly Paragraph[], { nodesDone }: RunState): readonly Paragraph[] {
   // It is this run's news that a machine is still down after a further update.
   const isPatchedAgain = ({ level, machines = [] }: Paragraph): boolean =>
     level === 'important' && nodesDone.some(({ machine, packages }) => packages > 0 && machines.includes(machine));
   const own = paragraphs.filter((one) => one.isEarlier !== true || isPatchedAgain(one));
   const open = paragraphs.filter((one) => !own.includes(one) && one.level !== 'minor');
-  if (open.length === 0) return own;
-  const named = new Map(open.flatMap(({ machines = [], names }) => machines.map((title, at) => [title, names?.[at] ?? title] as const)));
-  const [machines, names] = [[...named.keys()], [...named.values()]];
-  const headline = `An earlier problem is still open on ${formatShortList(names)}`;
-  return [...own, { ...buildParagraph('known', headline, [], cmd`proxroll status`), machines, names, isEarlier: true }];
+  return [...own, ...nameEarlierProblems(open)];
 }
 
 async function describeAllSaves({ ports }: Runtime): Promise<readonly Paragraph[]> {

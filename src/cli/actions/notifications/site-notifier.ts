@@ -11,6 +11,7 @@ import { createNotifier, type Notifier } from '../../../notifications/notifier.t
 import { tryRenderHtmlReport } from '../report-files.ts';
 import { deliverByName, type NotificationReceiverSet } from './loaded-receivers.ts';
 import { createOutbox } from './outbox-file.ts';
+import { noteDeliveredNotice } from './announced-reboots.ts';
 
 const rootMailIntervalMs = 7 * 86_400_000;
 
@@ -42,6 +43,8 @@ export function createSiteNotifier({ ports, config }: Runtime, loaded: Notificat
     outbox: createOutbox(ports, loaded.redact, (err) => log.warn({ err }, 'an undelivered message may not be sent again')),
     deliver: async ({ name }, message) => {
       const result = await deliverByName(loaded, name, message, (run) => tryRenderHtmlReport(store, run, loaded.redact));
+      if (result.kind === 'delivered')
+        await noteDeliveredNotice(store, message).catch((err: unknown) => log.warn({ err }, 'a reboot may be announced twice'));
       const attempt = { receiver: name, result, messageAtMs: message.atMs };
       await updateReceiverHealth(ports, (before) => applyDeliveryAttempt(before, attempt, clock.now()))
         .then((all) => mailRootIfUnheard(name, all))
