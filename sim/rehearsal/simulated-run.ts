@@ -194,7 +194,10 @@ function toRehearsalEnd(
 ): RehearsalOutcome {
   switch (ending.kind) {
     case 'finished':
-      return state?.plan !== undefined && isEmptyPlan(state.plan) ? { kind: 'nothing-to-do' } : { kind: 'finished' };
+      // A stopped container leaves the plan once it has been started and has no updates, which the copy cannot know.
+      return state?.plan !== undefined && isEmptyPlan(state.plan) && state.waves.every(({ wave }) => wave !== 'start-stopped')
+        ? { kind: 'nothing-to-do' }
+        : { kind: 'finished' };
     case 'paused': {
       if (state?.paused === undefined) return { kind: 'failed', why: 'it paused without a reason' };
       const { atMs: _atMs, ...paused } = state.paused;

@@ -118,6 +118,7 @@ const skippedMachineSchema = z.strictObject({
   followsOfflineNode: z.literal(true).exactOptional(),
   hasApprovedWork: z.literal(true).exactOptional(),
   isReserved: z.literal(true).exactOptional(),
+  isStartedWhenDue: z.literal(true).exactOptional(),
 } satisfies Record<
   Exclude<keyof SkippedMachine, 'blocker' | 'causes' | 'leftByApproval' | 'failedElsewhere' | 'withheldCommand'>,
   z.ZodType

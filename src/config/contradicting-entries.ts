@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { formatGuestSelector, type SelectableGuest } from '../model/guest-selectors/selector.ts';
 import { parseExclusion } from './guest-patching.ts';
 import type { Config } from './schema.ts';
-import { configSourceKey } from './source.ts';
+import { configSourceKey, type WithConfigSource } from './source.ts';
 
 export interface ContradictingEntries {
   readonly guest: SelectableGuest;
@@ -14,7 +14,10 @@ export interface ContradictingEntries {
 }
 
 /** A name that several guests share is a group, `never` is meant to overrule, and so is the owner's entry beside one of setup. */
-export function listContradictingEntries(config: Config, guests: readonly SelectableGuest[]): readonly ContradictingEntries[] {
+export function listContradictingEntries(
+  config: Pick<Config, 'guests'> & WithConfigSource,
+  guests: readonly SelectableGuest[],
+): readonly ContradictingEntries[] {
   const entries = new Map(Object.entries(config.guests.patch));
   return guests.flatMap((guest): ContradictingEntries | readonly [] => {
     const selectors = [formatGuestSelector({ kind: 'name', name: guest.name }), `${guest.vmid}`] as const;

@@ -10,9 +10,9 @@ import {
 import { formatList } from '../model/text/format.ts';
 import { parsePatchSwitch, type GuestPatchEntry } from './sections/guest-patch.ts';
 import type { Config } from './sections/top-level.ts';
-import { formatConfigKeyWithLocation, type WithConfigSource } from './source.ts';
+import { configSourceKey, formatConfigKeyWithLocation, type WithConfigSource } from './source.ts';
 
-type GuestsConfig = Pick<Config, 'guests'>;
+type GuestsConfig = Pick<Config, 'guests'> & WithConfigSource;
 type EntrySettings = Extract<GuestPatchEntry, object>;
 
 /** These settings apply to one guest or other machine. If `upgrade` or `hold_paths` is missing, the global setting applies. */
@@ -61,12 +61,20 @@ export function parseExclusion(entry: GuestPatchEntry): false | 'never' | undefi
 }
 
 /** Does not compare the guest's name with that in its VMID entry. */
-export function decideGuestSelection({ guests: { patch } }: GuestsConfig, guest: PatchCandidate): GuestSelection {
+export function decideGuestSelection(config: GuestsConfig, guest: PatchCandidate): GuestSelection {
+  const { patch } = config.guests;
   const readExclusion = (entry: GuestPatchEntry, key: string) =>
     key === `${guest.vmid}` && entry === findGuestName(guest) ? undefined : parseExclusion(entry);
   const isNever = (entry: GuestPatchEntry, key: string) => readExclusion(entry, key) === 'never';
-  const choice = resolveGuestSetting(patch, guest, (entry, key) => (isNever(entry, key) ? undefined : readExclusion(entry, key) !== false));
+  const readChoice = (entry: GuestPatchEntry, key: string) => (isNever(entry, key) ? undefined : readExclusion(entry, key) !== false);
+  const choice = resolveGuestSetting(patch, guest, readChoice);
   if (choice.kind === 'unset' || (choice.kind === 'set' && !choice.value)) return { kind: 'unselected' };
+  // Setup names a guest only to adjust its protection, which must not outweigh the owner's `false` for its tag, pool or type.
+  const isFromSetup = (key: string): boolean => config[configSourceKey]?.isAmongSetupLines(['guests', 'patch', key]) === true;
+  if (choice.kind === 'set' && Object.values(patch).includes(false) && isFromSetup(choice.selector)) {
+    const own = resolveGuestSetting(patch, guest, (entry, key) => (isFromSetup(key) ? undefined : readChoice(entry, key)));
+    if (own.kind === 'set' && !own.value) return { kind: 'unselected' };
+  }
   // A template or a forbidden guest is not selected with a whole pool or type, because every run would report it as skipped.
   const isBroad = choice.kind === 'set' && ['pool', 'type', 'all'].includes(parseGuestSelector(choice.selector)?.kind ?? '');
   if (isBroad && guest.template === true) return { kind: 'unselected' };
@@ -137,7 +145,7 @@ export function findPatchConflict(config: GuestsConfig, guest: PatchCandidate): 
 export function describePatchConflict(
   { setting, selectors }: PatchConflict,
   { vmid, name }: Pick<SelectableGuest, 'vmid' | 'name'>,
-  config: GuestsConfig & WithConfigSource,
+  config: GuestsConfig,
 ): { readonly why: string; readonly remedy: string } {
   const keys = formatList(selectors.map((selector) => formatConfigKeyWithLocation(config, ['guests', 'patch', selector])));
   const [key, ownName] = [`guests.patch.${vmid}`, name === '' ? 'NAME' : name];

@@ -78,6 +78,7 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
       );
     if (decideGuestSelection(config, guest).kind === 'forbidden' && findMachineConfigByVmid(config, vmid) === undefined)
       return listWithoutContact({ ...row, enrolled: false, exclusion: 'excluded' }, reason);
+    if (reason.isStartedWhenDue === true) return { kind: 'listed-only', row: { ...row, readError: reason.why } };
     // A guest that a run skips only for now, for example for lack of a backup, is still inspected.
     const mayEnter = isGuestEnrolled(guest, config) && getNotRunningSkipReason(guest) === undefined;
     return mayEnter ? toTarget(addSkipReason(row, reason), guestToMachine(guest, config)) : listWithoutContact(row, reason);

@@ -5,6 +5,7 @@ import { listContradictingEntries } from '../../src/config/contradicting-entries
 import { parseConfigText } from '../../src/config/load.ts';
 import { formatSetupBlock, parseEntryLine, scanLines, toEntries, type SetupEntry } from '../../src/config/setup-entries.ts';
 import { assertProperty } from '../support/property.ts';
+import { decideGuestSelection } from '../../src/config/guest-patching.ts';
 
 test('reads back every entry that it writes', () => {
   const setting = fc.constantFrom('snapshot: keep', 'backup: "no"', "checks: ['a, b', 'c #d']", 'url: { file: /x }');
@@ -55,4 +56,16 @@ for (const [entries, expected, block = ''] of [
       expected,
     );
     assert.deepEqual(listContradictingEntries(config, [docker, { ...docker, vmid: 103 }]), []);
+  });
+
+for (const [entries, kind] of [
+  ['type:ct: false', 'unselected'],
+  ['tag:old: false', 'unselected'],
+  ['type:ct: false, tag:old: true', 'selected'],
+  ['type:vm: false', 'selected'],
+])
+  test(`the owner's ${entries} leaves a guest that setup names ${kind}`, () => {
+    const loaded = parseConfigText(`guests.patch: { ${entries} }\n${ownLine}\n`, 'c');
+    const config = 'config' in loaded ? loaded.config : assert.fail(JSON.stringify(loaded));
+    assert.equal(decideGuestSelection(config, { ...docker, tags: ['old'] }).kind, kind);
   });

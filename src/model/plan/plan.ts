@@ -249,6 +249,8 @@ export interface SkipReason {
   readonly upToDate?: true;
   /** True if the cause is no fault, for example a hold or a stopped guest. It does not prevent the success of a schedule. */
   readonly isExpected?: true;
+  /** True for a stopped container that a run starts once that is due, so that it does not count as skipped. */
+  readonly isStartedWhenDue?: true;
   /** True if a paused run has reserved the machine, so that it was not inspected. */
   readonly isReserved?: true;
   /** True if the approved plan patches the machine, but an obstacle has appeared since. Its work stays due. */

@@ -37,6 +37,7 @@ test('a stopped container is started once a week, and leaves no snapshot, proble
   );
   assert.doesNotMatch(await type(site, 'status --verbose'), /Open problem/);
   assert.match(await type(site, 'plan game'), /is started, gets the updates/);
+  assert.match(await type(site, 'updates game'), /started for its updates once a week .* next run includes it/);
 });
 
 test('a start for security fixes does not stand for one that installs all updates', async () => {

@@ -27,6 +27,7 @@ import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { explainForbiddenGuest, explainRenamedGuest } from '../../../config/guest-selection-text.ts';
 import { listPlaceholderUses } from '../../../config/placeholders.ts';
 import { startsIfStopped } from '../../os-patching/machine/start-obstacles.ts';
+import { listContradictingEntries } from '../../../config/contradicting-entries.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
 
@@ -44,13 +45,17 @@ export function selectGuestsToPatch(
   const all = cluster.guests.value;
   const guests: GuestFacts[] = [];
   const skipped: SkippedMachine[] = [];
+  const contradictions = new Map(listContradictingEntries(config, all).map(({ guest, ...conflict }) => [guest.vmid, conflict]));
   for (const guest of all) {
     const selection = decideGuestSelection(config, guest);
     // A guest that is listed under `machines` in the configuration is left to the `machines` stage.
     if (selection.kind === 'unselected' || findMachineConfigByVmid(config, guest.vmid) !== undefined) continue;
     const name = findGuestConfigByVmid(config, guest.vmid)?.name ?? guest.name;
+    const conflict = contradictions.get(guest.vmid);
+    const problem: SkipReason | undefined =
+      findSelectionProblem(guest, config) ?? (conflict && { blocker: 'settings', ...describePatchConflict(conflict, guest, config) });
     const reason =
-      getGuestSkipReason(name, guest, 'guests.patch', findSelectionProblem(guest, config) ?? explainStoppedContainer(guest, config)) ??
+      getGuestSkipReason(name, guest, 'guests.patch', problem ?? explainStoppedContainer(guest, config)) ??
       getNodeHoldSkipReason(guest, cluster);
     if (reason === undefined) guests.push(guest);
     else skipped.push({ subject: formatGuestTitle(guest), ...reason });
@@ -72,10 +77,12 @@ export function selectGuestsToPatch(
 /** A run replaces this reason with the container's start, or with what speaks against that. */
 function explainStoppedContainer(guest: GuestFacts, config: SelectionConfig): SkipReason | undefined {
   if (mayGuestBeRunning(guest) || guest.ha !== undefined || !startsIfStopped(guest, config)) return undefined;
+  if (resolveGuestPatchSettings(config, guest).upgrade === 'none') return undefined;
   return {
     why: 'it is stopped, and is started for its updates once a week',
     remedy: rich`to patch it now: ${cmd`proxroll run ${guest.vmid}`}`,
     isExpected: true,
+    isStartedWhenDue: true,
   };
 }
 
