@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { NodeSpec } from '../../sim/world/spec.ts';
 import { container } from './setup/setup-site.ts';
 import { SimulatedProgram } from './simulated-program.ts';
+import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
 
 const pending = [{ name: 'nano', from: '8.4-1', to: '8.4-2' }];
 const node: NodeSpec = { newKernel: '6.14.11-5-pve', pending };
@@ -47,4 +48,21 @@ test('refuses --no-reboot beside --reboot-only or a schedule', async () => {
   const { type } = await createCluster();
   assert.match(await type('run', '--no-reboot', '--reboot-only'), /cannot be used with/);
   assert.match(await type('run', '--no-reboot', '--schedule', 'default'), /a schedule decides what its run covers/);
+});
+
+test('--no-reboot restarts no canary, and installs no QEMU that it has not tried', async () => {
+  const { program, type } = await createCluster();
+  for (const { apt } of program.world.nodes) apt.pending.push(toSimPendingPackage({ name: 'pve-qemu-kvm', to: '10.2.1-1' }, apt.installed));
+  program.world.addGuest(150, { name: 'canary', on: 'pve2', config: { agent: '1' }, inside: {} });
+  program.config += 'guests.canaries: { 150: canary }\n';
+  assert.match(await type('plan'), /canary, with a restart/);
+  const plan = await type('plan', '--no-reboot');
+  assert.match(plan, /no canary VM can try .*--no-reboot rules out the restart of vm 150/);
+  assert.doesNotMatch(plan, /canary, with a restart/);
+});
+
+test('a run skips a guest whose entries under its name and its VMID disagree', async () => {
+  const { program, type } = await createCluster();
+  program.config += 'guests.patch.110: { name: web, reboot: never }\n';
+  assert.match(await type('plan', 'web'), /not planned vm 110 \(web\) .* disagree about reboot next: give the guest one entry/);
 });

@@ -28,6 +28,11 @@ export function listCanaries(cluster: Pick<ClusterState, 'guests'>, config: Pick
   });
 }
 
+/** A trial restarts its canary, which `--no-reboot` rules out. */
+export function forbidsRestarts({ spec }: RunConfig): boolean {
+  return spec?.overrides?.reboot === 'never';
+}
+
 export interface CanaryTurn {
   readonly node: string;
   readonly set: PackageSet;
@@ -44,7 +49,7 @@ export interface CanaryTrial {
 
 /** Lists the canaries that can try updates on this node: those that run on it now, and will again after its upgrade. */
 export function listCanaryTrials(turn: CanaryTurn, cluster: ClusterState, config: RunConfig): readonly CanaryTrial[] {
-  if (getPurpose(config).kind === 'node-rollback') return [];
+  if (getPurpose(config).kind === 'node-rollback' || forbidsRestarts(config)) return [];
   return listCanaries(cluster, config).flatMap((canary) => {
     if (canary.state !== 'running' || canary.guest.node !== turn.node) return [];
     const { guest } = canary;

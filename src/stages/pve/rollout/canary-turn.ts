@@ -79,7 +79,7 @@ function assertUpdatesAreTried({ node, set }: NodePlan, own: readonly CanaryStep
     const updates = filterUpdatesToTry(kind, listUpdates(set), cluster);
     const canaries = filterCanariesOfKind(kind, listCanaries(cluster, context.runtime.config));
     if (updates.length === 0 || canaries.length === 0 || coming.some(({ canary }) => canary.kind === kind)) return [];
-    return [{ check: 'canaries', ...describeMissingCanary({ kind, updates, nodes: [node] }, canaries, cluster) }];
+    return [{ check: 'canaries', ...describeMissingCanary({ kind, updates, nodes: [node] }, canaries, cluster, context.runtime.config) }];
   });
   const open = applyAcceptances(findings, listAcceptedIds(state), 'resume').filter(isBlockingFinding);
   const [first] = open;

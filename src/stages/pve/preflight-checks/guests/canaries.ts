@@ -5,6 +5,7 @@ import {
   formatPackageVersions,
   listAwaitedUpdates,
   listCanaries,
+  forbidsRestarts,
   listCanaryTrials,
   type Canary,
   type CanaryTrial,
@@ -153,7 +154,7 @@ function checkKind(kind: GuestKind, canaries: readonly Canary[], context: Prefli
   if (listTrials(context).some(({ guest }) => guest.kind === kind && isInTime(guest.node))) return [];
   const nodes = due.map(({ node }) => node).filter(isInTime);
   const needsShutdownPolicy = ofKind.some((canary) => wouldStayAwayAfterDrain(canary, context));
-  return [describeMissingCanary({ kind, updates: first.updates, nodes, needsShutdownPolicy }, ofKind, cluster)];
+  return [describeMissingCanary({ kind, updates: first.updates, nodes, needsShutdownPolicy }, ofKind, cluster, context.config)];
 }
 
 /** A stopped canary counts too, because the advice is to run it. */
@@ -180,11 +181,13 @@ export function describeMissingCanary(
   { kind, updates, nodes, needsShutdownPolicy = false }: MissingTrial,
   canaries: readonly Canary[],
   cluster: ClusterState,
+  config: RunConfig,
 ): FindingWithoutCheckName {
   const explain = (canary: Canary): string => {
     if (canary.state === 'unusable') return canary.why;
     const { node } = canary.guest;
     const title = formatGuestTitle(canary.guest);
+    if (forbidsRestarts(config)) return `--no-reboot rules out the restart of ${title}`;
     return nodes.includes(node) ? `${title} would not return to ${node} (return_guests: false)` : `${title} runs on ${node}`;
   };
   // A canary that is still down after a rollback suggests that the wrong suspect was taken back.
@@ -194,6 +197,9 @@ export function describeMissingCanary(
   const suspects = suspected.map(toSuspect);
   const [earlier] = suspected;
   const policy = needsShutdownPolicy ? ', and give it the policy shutdown so that it stays there' : '';
+  const remedy = forbidsRestarts(config)
+    ? 'run it without --no-reboot'
+    : `run a guest of guests.canaries on ${nodes.join(' or ')}${policy}`;
   return {
     severity: 'blocker',
     subject: 'cluster',
@@ -202,7 +208,7 @@ export function describeMissingCanary(
       ...canaries.map(explain),
       ...(earlier === undefined ? [] : [`suspect since its last failure: ${formatPackageVersions(suspects)}`]),
     ].join('; '),
-    advice: rich`run a guest of guests.canaries on ${nodes.join(' or ')}${policy}${earlier === undefined ? '' : rich`; or, ${formatPackageRollbackAdvice(earlier.node, suspects)}`}`,
+    advice: rich`${remedy}${earlier === undefined ? '' : rich`; or, ${formatPackageRollbackAdvice(earlier.node, suspects)}`}`,
     key: { kind: 'canary', names: [kind] },
   };
 }
