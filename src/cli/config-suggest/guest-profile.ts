@@ -6,7 +6,6 @@ import type { Runtime } from '../../engine/context/runtime.ts';
 import { readWorkloads, workloadQueries } from '../../engine/health/read-workloads.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestListRow } from '../../model/guests/guest.ts';
-import { listKnownWorkloads } from '../../model/health/workload.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
@@ -24,7 +23,13 @@ import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapsho
 import type { DataServer } from '../../model/database-detection/data-servers.ts';
 import { dataServerQueries, identifyDataServer } from '../../stages/os-patching/health/data-servers.ts';
 import { listTightStorages } from '../../stages/os-patching/storage/backup-size.ts';
-import { findApplicationRecipe, type RecipeSuggestion } from './recipe-detection.ts';
+import { listApplications, type FoundApplication } from '../../stages/os-patching/applications/find-applications.ts';
+
+export interface RecipeSuggestion {
+  readonly settings: readonly string[];
+  /** What the owner should know before turning it on. */
+  readonly note?: string;
+}
 
 export interface GuestProfile {
   readonly guest: GuestFacts;
@@ -40,12 +45,14 @@ export interface GuestProfile {
     readonly dataServer: DataServer | 'unknown' | undefined;
     readonly appliance: string | undefined;
     readonly recipe: RecipeSuggestion | undefined;
+    /** The applications that `applications: update` would update. */
+    readonly applications: readonly FoundApplication[];
   };
 }
 
 /** Returns the recipe without which the guest's system cannot be patched. */
 export function getSystemRecipe({ inside }: GuestProfile): RecipeSuggestion | undefined {
-  return inside?.recipe?.application === undefined ? inside?.recipe : undefined;
+  return inside?.recipe;
 }
 
 export function readGuestProfiles(
@@ -79,8 +86,6 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
     fuseMounts: fuseMountsQuery,
   });
   const reading = await readWorkloads(hostShell, first);
-  const workloads = listKnownWorkloads(reading).filter(({ state }) => state !== 'stopped');
-  const services = workloads.flatMap(({ kind, name }) => (kind === 'service' ? name : []));
   const isComplete = reading.service.known && (programs.known || (reading.container.known && reading.container.value.length === 0));
   const freezeHazard = await findFreezeHazard(guest, valueOrDefault(fuseMounts, []), ['snapshot', true], cluster, runtime);
   return {
@@ -89,9 +94,8 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
     mayHangIfFrozen: freezeHazard !== undefined,
     dataServer: identifyDataServer(reading, { programs, listeners }) ?? (isComplete ? undefined : 'unknown'),
     appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,
-    recipe:
-      (system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined) ??
-      (await findApplicationRecipe(services, first.docker.known && valueOrDefault(first.docker.value, []).length > 0, hostShell)),
+    recipe: system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined,
+    applications: valueOrDefault(await listApplications(hostShell), []).filter(({ unsupported }) => unsupported === undefined),
   };
 }
 

@@ -2,7 +2,7 @@
  * Builds what `proxroll config suggest` prints, and the guests' lines of `proxroll setup`. It has only what the file lacks: the
  * owner's settings and comments then stay as they are, and their secrets are never printed. A repeated suggestion has only what is new.
  */
-import { listSelectingKeys } from '../../config/guest-patching.ts';
+import { listSelectingKeys, resolveGuestPatchSettings } from '../../config/guest-patching.ts';
 import type { Config } from '../../config/schema.ts';
 import { isSetInConfigFile } from '../../config/source.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
@@ -116,6 +116,14 @@ function suggestParagraphs(survey: SiteSurvey): { readonly paragraphs: readonly 
   if (declined.length > 0)
     notes.push(
       `Not added, because you may have deleted their lines: ${formatShortList(declined.map(formatGuestTitle))}. "proxroll updates NAME" prints the line for one.`,
+    );
+  const unmanaged = offer.recipeCandidates.flatMap(({ guest, inside }) => {
+    const { applications, update } = resolveGuestPatchSettings(offer.config, guest);
+    return (inside?.applications.length ?? 0) > 0 && (applications ?? update) === undefined ? formatGuestTitle(guest) : [];
+  });
+  if (unmanaged.length > 0)
+    notes.push(
+      `To update the applications in ${formatShortList(unmanaged)} too, add "applications: update" to an entry that selects them.`,
     );
   if (servers.length > 0 && config.schedules['nightly']?.stages?.includes('machines') === false)
     notes.push('To patch the backup server at night too, add "machines" to schedules.nightly.stages.');

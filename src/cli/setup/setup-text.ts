@@ -10,8 +10,7 @@ import { rich, type RichText } from '../../model/text/rich-text.ts';
 import type { WayBack } from '../../stages/os-patching/plan/predict-way-back.ts';
 import { isSelected } from '../config-suggest/guest-groups.ts';
 import { hasActiveBalancer } from '../config-suggest/obstacle-lines.ts';
-import type { Application } from '../config-suggest/recipe-detection.ts';
-import { isFromCommunityScript } from '../config-suggest/recipe-lines.ts';
+import type { FoundApplication } from '../../stages/os-patching/applications/find-applications.ts';
 import { chooseNodeRhythm } from '../config-suggest/schedule-lines.ts';
 import type { SiteSurvey } from '../config-suggest/site-survey.ts';
 import type { SiteFacts } from '../config-suggest/snapshot-or-backup.ts';
@@ -137,21 +136,21 @@ export function explainNodes(site: SiteFacts): readonly RichText[] {
   ];
 }
 
-const applicationTexts: Readonly<Record<Application, readonly [name: string, effect: string]>> = {
-  'community-scripts': ['Proxmox VE Helper-Scripts', 'this downloads the newest script, and runs it as root'],
-  'docker-compose': ['Compose projects', 'this pulls the newest images, and recreates their containers'],
+const applicationTexts: Readonly<Record<FoundApplication['kind'], readonly [name: string, effect: string]>> = {
+  'community-script': ['Proxmox VE Helper-Scripts', 'this downloads the newest script, and runs it as root'],
+  compose: ['Compose projects', 'this pulls the newest images, and recreates their containers'],
   pihole: ['Pi-hole', 'this downloads the newest installer, and runs it as root'],
 };
 
 interface ApplicationHost {
   readonly guest: GuestFacts;
-  readonly kind: Application;
+  readonly kind: FoundApplication['kind'];
 }
 
 export function listApplicationHosts({ profiles, site: { config } }: SiteSurvey): readonly ApplicationHost[] {
   return profiles.flatMap(({ guest, inside }) => {
-    const kind = inside?.recipe?.application ?? (isFromCommunityScript(guest) ? 'community-scripts' : undefined);
-    return kind !== undefined && isSelected(guest, config) ? { guest, kind } : [];
+    const kinds = new Set(isSelected(guest, config) ? inside?.applications.map(({ kind }) => kind) : []);
+    return [...kinds].map((kind) => ({ guest, kind }));
   });
 }
 

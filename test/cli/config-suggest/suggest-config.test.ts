@@ -23,11 +23,12 @@ function createProgram(guests: readonly GuestSpec[], config = '', more: Partial<
   return SimulatedProgram.make({ world, ownNode: 'pve1', config });
 }
 
-async function appendSuggestion(program: SimulatedProgram): Promise<string> {
+async function appendSuggestion(program: SimulatedProgram, note = ''): Promise<string> {
   const { config } = program;
   const { exit, out, err } = await program.calls(['config', 'suggest']);
   assert.deepEqual([exit, program.config], [0, config]);
-  assert.match(err, /^The suggestion adds:\n( {4}.*\n)+$/);
+  assert.ok(err.endsWith(note), err);
+  assert.match(err.replace(note, ''), /^The suggestion adds:\n( {4}.*\n)+$/);
   program.config += out;
   const checked = await program.calls(['check']);
   assert.equal(checked.exit, 0, checked.out + checked.err);
@@ -153,7 +154,11 @@ test('the recipes work once they are uncommented', async () => {
     ct('proxy', {}, { tags: ['community-script'] }),
     vm('house', { inside: { system: 'haos' } }),
   ]);
-  program.config = (await appendSuggestion(program)).replaceAll(/# (\S+: \{)/g, '$1');
+  const note =
+    '\nTo update the applications in ct 110 (dns) and ct 112 (proxy) too, add "applications: update" to an entry that selects them.\n';
+  program.config = (await appendSuggestion(program, note))
+    .replaceAll(/# (\S+: \{)/g, '$1')
+    .replace('type:ct: {', '$& applications: update,');
   const { out, err } = await program.calls(['plan']);
   for (const recipe of ['application pihole', 'recipe:arch', 'application proxy', 'recipe:home-assistant-os'])
     assert.ok(out.includes(recipe), out + err);
