@@ -245,6 +245,7 @@ function listNodeFacts(
   return [
     ...(isRollback(nodePlan) ? [] : [isManualMaintenance(nodePlan) ? 'is drained until proxroll undrain' : describePackages(nodePlan)]),
     ...nodePlan.steps.flatMap(describeRollbackStep),
+    ...nodePlan.steps.flatMap((step) => (step.kind === 'reject' ? `rejects ${step.why} for all machines` : [])),
     ...describeGuests(
       { ...nodePlan, guests: nodePlan.guests.filter((guest) => !unmovable.includes(guest)) },
       describeMigrationTargets(nodePlan),
@@ -264,8 +265,7 @@ function listNodeFacts(
 }
 
 function describeRollbackStep(step: NodePlan['steps'][number]): readonly string[] {
-  if (step.kind === 'reject') return [`rejects ${step.why} for all machines`];
-  if (step.kind === 'pin-kernel') return [`pins kernel ${step.why}, until a later kernel is installed`];
+  if (step.kind === 'pin-kernel') return [`goes back to kernel ${step.kernel}, and pins it until a later one is installed`];
   if (step.kind === 'unpin-kernel') return [`lifts its kernel pin: ${step.why}`];
   if (step.kind !== 'upgrade' || step.set.isDowngrade !== true) return [];
   return step.set.changes.map(({ name, from, to }) =>

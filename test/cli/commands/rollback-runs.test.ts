@@ -47,7 +47,7 @@ test('returns to the previous kernel after a confirmation, and does not go back 
     program,
     'rollback pve2',
     0,
-    /rejects proxmox-kernel-6.17 6.17.4-2 for all machines.*pins kernel 6.14.11-4-pve.*pve2 was rolled back to kernel 6.14.11-4-pve/,
+    /rollback\s+pve2\s+goes back to kernel 6.14.11-4-pve.*rejects proxmox-kernel-6.17 6.17.4-2 for all machines.*pve2 was rolled back to kernel 6.14.11-4-pve/,
     answer('y'),
   );
   assert.equal(program.world.node('pve2').runningKernel, good);
