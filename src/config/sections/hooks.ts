@@ -57,7 +57,7 @@ export const hooksSchema = z
   .record(configEntryNameSchema, hookSchema)
   .default({})
   .describe(
-    'Your own commands, each pair under a name that you choose: `hooks: {kubernetes: {for: guests, only: [tag:k8s], before: /usr/local/sbin/drain, after: /usr/local/sbin/undrain}}`. `for` is `run`, `nodes`, `guests` or `machines`; `only` limits the hook to some nodes, machines, or guests by their selectors. The commands run as root on the node that runs proxroll, for at most `timeout_minutes` (15). Exit code 0 lets the run continue, 75 asks to be run again for up to `retry_minutes` (30), and any other code pauses the run or fails that guest or machine. The timer skips the work of a failed `before` instead of pausing. See `docs/hooks.md`.',
+    'Your own commands, such as a ping of healthchecks.io around each run. Each pair has a name that you choose: `hooks: {kubernetes: {for: guests, only: [tag:k8s], before: /usr/local/sbin/drain, after: /usr/local/sbin/undrain}}`. `for` is `run`, `nodes`, `guests` or `machines`; `only` limits the hook to some nodes, machines, or guests by their selectors. The commands run as root on the node that runs proxroll, for at most `timeout_minutes` (15). Exit code 0 lets the run continue, 75 asks to be run again for up to `retry_minutes` (30), and any other code pauses the run or fails that guest or machine. The timer skips the work of a failed `before` instead of pausing. See `docs/hooks.md`.',
   );
 
 export type HookConfig = z.infer<typeof hookSchema>;

@@ -51,7 +51,9 @@ const commonReceiverKeys = {
   about: z
     .array(z.enum(notificationTopics))
     .default([])
-    .describe('The kinds of message that this receiver gets. It also gets the reminders and the end of each problem that it was told of.'),
+    .describe(
+      'The kinds of message that this receiver gets. It also gets the reminders and the end of each problem that it was told of. A night with nothing to do sends none, so use `hooks` to ping a service such as healthchecks.io.',
+    ),
 };
 export const caFileSchema = absolutePathSchema.optional();
 

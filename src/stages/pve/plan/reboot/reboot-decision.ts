@@ -1,7 +1,7 @@
 /** Decides whether a patched node reboots. */
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import type { PackageSet } from '../../../../model/packages/package-set.ts';
-import { getEffectiveGuestPolicy, getGuestPolicySelector } from '../../../../model/guest-policies/evacuation-method.ts';
+import { fallbackPolicyLine, getEffectiveGuestPolicy, getGuestPolicySelector } from '../../../../model/guest-policies/evacuation-method.ts';
 import type { HostFacts } from '../../../../model/cluster/node.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { predictFixRebootReasons, listRebootReasonsAfterUpgrade } from './reboot-reasons.ts';
@@ -110,8 +110,9 @@ export function findRebootBlocker(name: string, cluster: ClusterState, config: R
     (guest) => !['shutdown', 'leave'].includes(getEffectiveGuestPolicy(guest, cluster, config)),
   );
   if (staying.length === 0) return undefined;
-  const settings = new Set(staying.map((guest) => `guests.policy.${getGuestPolicySelector(guest, config)}: shutdown`));
-  return `${staying.map(formatGuestTitle).join(', ')} cannot move to another node and may not be shut down (to allow that, set ${formatList([...settings])})`;
+  const selectors = new Set(staying.map((guest) => getGuestPolicySelector(guest, config)));
+  const settings = [...selectors].map((selector) => (selector === 'all' ? fallbackPolicyLine : `guests.policy.${selector}: shutdown`));
+  return `${staying.map(formatGuestTitle).join(', ')} cannot move to another node and may not be shut down (to allow that, set ${formatList(settings)})`;
 }
 
 export function describeRebootNever(name: string, config: RunConfig): string {
