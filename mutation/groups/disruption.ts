@@ -20,6 +20,7 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/rollout/failures/revert-steps.ts',
     'src/stages/os-patching/machine/command-only.ts',
     'src/stages/os-patching/rollback/rollback-steps.ts',
+    'src/stages/guests/stopped/power-steps.ts',
     'src/stages/os-patching/snapshot-repair/snapshot-repair.ts',
     'src/stages/os-patching/storage/storage-readiness.ts',
     'src/stages/os-patching/storage/missing-disks.ts',
@@ -84,6 +85,7 @@ export const disruptionGroup: AreaGroup = {
       'patched-node-gets-worse-while-containers-return',
     ],
     'stages/os-patching/rollback/rollback-steps': ['test/stages/os-patching/snapshot-repair/snapshot-repair.test.ts'],
+    'stages/guests/stopped/power-steps': ['test/engine/records/stopped-containers.test.ts'],
     'stages/os-patching/snapshot-repair/snapshot-repair': ['test/stages/os-patching/rollback/rollback-steps.test.ts'],
   },
 };

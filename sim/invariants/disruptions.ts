@@ -37,13 +37,16 @@ function listCommands(effect: CommandEffect, history: RunHistory): readonly Disr
     .map((command) => ({ command, decidedAtMs: findDecisionTimeMs(command, history) }));
 }
 
-/** No rollback follows the shutdown if the snapshot has become too old meanwhile, which a jump of the clock can cause without warning. */
+/**
+ * No rollback follows the shutdown if the snapshot has become too old meanwhile, which a jump of the clock can cause without warning.
+ * Stopping a container that the run has started only undoes that.
+ */
 function isShutdownForRollback({ action, machine, atMs }: TimedWorldCommand, { journal }: RunHistory): boolean {
   if (action !== 'shutdown') return false;
   const last = journal
     .filter((entry) => entry.atMs <= atMs && entry.event.type === 'step.started' && entry.event.step.includes(`/${machine}/`))
     .at(-1)?.event;
-  return last?.type === 'step.started' && last.step.endsWith('/shut-down');
+  return last?.type === 'step.started' && /\/(shut-down|power-off)$/.test(last.step);
 }
 
 function classifyCommand(

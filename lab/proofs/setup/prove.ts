@@ -167,6 +167,7 @@ async function verifyScheduledNodes(site: Site): Promise<void> {
   printSection('mail', (await node.takeMail()).match(/^Subject:.*(\n .*)*/gm)?.join('\n') ?? '');
   await verifyInterruptions(site);
   await verifyReversals(site);
+  await verifyStoppedContainer(site);
   await verifyPurge(site, 'schedule');
 }
 
@@ -239,11 +240,8 @@ async function verifyReversals(site: Site): Promise<void> {
     /^0 true pve1 3, wiki 5, notes 5 idle$/,
   );
   await node.type('systemctl start proxroll-updates.service');
-  expect(
-    'guests, only tell me: the daily check lists their fix',
-    await node.type('proxroll updates --csv'),
-    /wiki,guest,110,pve1,[^,]*,[1-9]\d*,.*libfix/,
-  );
+  // Only the node's programs see the moved clock. Package lists are dated by the kernel, so they count as stale and their totals as unknown.
+  expect('guests, only tell me: the daily check lists their fix', await node.type('proxroll updates wiki'), /libfix 5 6 /);
   expect(
     'guests, no: the night patches nothing',
     await answerAndWait([enter, no, enter, enter], secondSunday + 16),
@@ -255,6 +253,16 @@ async function verifyReversals(site: Site): Promise<void> {
     await answerAndWait([yes, enter, enter, enter], secondSunday + 17),
     /^0 true pve1 3, wiki 8, notes 8 idle$/,
   );
+}
+
+async function verifyStoppedContainer(site: Site): Promise<void> {
+  const { node, expect } = site;
+  await node.waitUntilIdle();
+  await node.type(`pct shutdown 110; echo 'guests.patch.wiki: { start_if_stopped: true }' >>${configFile}`);
+  await publishFix(site, 9);
+  await passNight(site, secondSunday + 18);
+  expect('start_if_stopped: the container is stopped again after the night', await node.type('pct status 110'), /^status: stopped $/);
+  expect('start_if_stopped: the night has patched it', await node.type('proxroll history wiki'), /verified: 1 package.* libfix 8 9 /);
 }
 
 async function installOnSaturday({ cluster, node, expect }: Site, sunday: number): Promise<void> {
