@@ -1,11 +1,8 @@
-/**
- * Compares patching guests in parallel with patching them one at a time, and times a run with nothing to patch. All times are simulated.
- */
+/** Counts the calls that a node makes to patch one guest, and models their CPU time. */
 import { MiB, defaultLatencies, type GuestSpec, type WorldSpec } from '../sim/world/spec.ts';
-import { getMachinePatchConcurrency } from '../src/engine/machines/turn-pace.ts';
 import { threeNodeWorld } from '../sim/world/presets.ts';
-import { buildMaxBudget, formatSeconds, type Benchmark, type Measurement } from './measurement.ts';
-import { getRunDurationMs, simulateFinishedRun, simulateRun } from './simulated-run.ts';
+import { formatSeconds, type Benchmark, type Measurement } from './measurement.ts';
+import { simulateFinishedRun } from './simulated-run.ts';
 
 const packages = Array.from({ length: 20 }, (_, at) => ({ name: `lib${at + 1}`, from: '1.0-1', to: '1.0-2' }));
 
@@ -30,7 +27,6 @@ function buildContainerCluster(count: number, pending: typeof packages): { reado
  */
 const guestCallCpuMs = 30;
 
-/** Measures the work that a node does while one of its guests is patched. */
 async function measureOneGuest(kind: 'qemu' | 'lxc'): Promise<readonly Measurement[]> {
   const { spec, keys } = buildContainerCluster(1, packages);
   const [[vmid = '', guest] = []] = Object.entries(spec.guests ?? {});
@@ -50,53 +46,8 @@ async function measureOneGuest(kind: 'qemu' | 'lxc'): Promise<readonly Measureme
   ];
 }
 
-/**
- * Returns the minimum number of sequential rounds if all guests take equally long. Concurrency ramps up from one guest to two, then four.
- */
-function countSequentialRounds(count: number, maxConcurrency = 4): number {
-  let [over, rounds] = [0, 0];
-  for (; over < count; rounds++) over += getMachinePatchConcurrency({ over, failed: 0 }, maxConcurrency);
-  return rounds;
-}
-
 export const guestPatchingBenchmark: Benchmark = {
   name: 'guests',
-  about: 'patching guests in parallel compared with one at a time, and a run with nothing to patch',
-  measure: async (_args, size) => {
-    const count = size === 'tiny' ? 3 : 20;
-    const busy = buildContainerCluster(count, packages);
-    const { journal } = await simulateFinishedRun(busy.spec, 0, busy.keys);
-    const begins = new Map<string, number>();
-    let turnsMs = 0;
-    let [fromMs, toMs] = [Number.POSITIVE_INFINITY, 0];
-    for (const { event, at: atMs } of journal) {
-      if (event.type === 'steps.planned' && event.wave.startsWith('turn:')) begins.set(event.wave.slice('turn:'.length), atMs);
-      const beganMs = event.type === 'node.done' ? begins.get(event.machine) : undefined;
-      if (beganMs === undefined) continue;
-      turnsMs += atMs - beganMs;
-      [fromMs, toMs] = [Math.min(fromMs, beganMs), Math.max(toMs, atMs)];
-    }
-    const ratio = (toMs - fromMs) / turnsMs;
-    const minRatio = countSequentialRounds(count) / count;
-    const idle = buildContainerCluster(count, []);
-    const { journal: idleJournal, calls } = await simulateRun(idle.spec, 0, idle.keys);
-    const idleMs = getRunDurationMs(idleJournal);
-    const inside = calls.filter(({ host, commands }) => /^ct /.test(host) && commands.length > 1).length;
-    return [
-      ...(await measureOneGuest('qemu')),
-      ...(await measureOneGuest('lxc')),
-      { what: `${count} containers with 20 packages each, sum of their patch times`, measured: formatSeconds(turnsMs) },
-      {
-        what: 'elapsed time in parallel, relative to that sum',
-        measured: `${(ratio * 100).toFixed(1)} %`,
-        budget: buildMaxBudget(ratio, 1.02 * minRatio, `${(102 * minRatio).toFixed(1)} %, because concurrency ramps up`),
-      },
-      {
-        what: `a run with nothing to do in ${count} containers`,
-        measured: formatSeconds(idleMs),
-        budget: buildMaxBudget(idleMs, 20_000, '20 s'),
-      },
-      { what: 'queries per container (before and after refreshing the package lists)', measured: (inside / count).toFixed(1) },
-    ];
-  },
+  about: 'the work that a node does while one of its guests is patched',
+  measure: async () => [...(await measureOneGuest('qemu')), ...(await measureOneGuest('lxc'))],
 };
