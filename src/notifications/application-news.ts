@@ -1,5 +1,5 @@
 /** Finds the applications that are mentioned once, because the configuration wants them updated and nothing can do that. */
-import type { Application } from '../model/applications/application.ts';
+import { hasNoVersionCheck, type Application } from '../model/applications/application.ts';
 import { getInventoryRowId, type InventoryRow } from '../model/inventory/inventory.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
 import { formatList } from '../model/text/format.ts';
@@ -16,7 +16,8 @@ export function findStuckApplications(
 ): { readonly stuck: readonly StuckApplication[]; readonly mentioned: readonly string[] } {
   const all = rows.flatMap((row) =>
     (row.applications ?? []).map((application) => {
-      const isStuck = application.isManaged && (application.blocker?.kind === 'unsupported' || application.blocker?.kind === 'refused');
+      const kind = application.isManaged ? application.blocker?.kind : undefined;
+      const isStuck = kind === 'unsupported' || kind === 'refused' || (kind === 'rolled-back' && hasNoVersionCheck(application));
       return { row, application, isStuck, key: `${getInventoryRowId(row)}/${application.kind}/${application.name}` };
     }),
   );

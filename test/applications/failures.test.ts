@@ -16,7 +16,7 @@ test('rolls back at once after a script has stopped its service and failed, and 
     site.listMails().join('\n'),
     /sonarr was rolled back and works .*The update of sonarr failed \(The release has no matching file\).*proxroll run 100/,
   );
-  assert.match(await site.show('updates 100'), /update failed: The release has no matching file/);
+  assert.match(await site.show('updates 100'), /update failed: The release has no matching file; it waits for a newer version/);
   site.release(100, 'sonarr', { released: '1.2' });
   await site.morning(19);
   assert.deepEqual([site.getVersion(100, 'sonarr'), await site.listProblems()], ['1.2', []]);

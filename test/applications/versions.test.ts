@@ -20,6 +20,8 @@ test('makes no copy, runs no command and sends no email until there is a release
   await site.morning(15);
   assert.deepEqual([site.countBackups(), site.commands], [1, ['recipe:community-scripts']]);
   assert.match(await site.show('updates 100'), /sonarr \(community script\): 1\.1 is up to date, last updated 2026-04-08/);
+  assert.doesNotMatch(await site.show('updates 100'), /no successful update/);
+  assert.match(await site.show('history'), /1 guest, 0 packages, 1 application, 0 reboots/);
   assert.match(await site.show('history 100'), /verified: 0 packages, 1 application .*application sonarr 1\.0 1\.1/);
   assert.match(await site.show('updates --json'), /"installed": "1\.1", "available": \{ "state": "current" \}/);
 });
@@ -45,6 +47,19 @@ test('does not install a version again that its owner has rolled back, but the n
   await site.morning(15);
   assert.equal(site.getVersion(100, 'sonarr'), '1.2');
 });
+
+for (const [what, update] of [
+  ['update', {}],
+  ['failed update', { exitCode: 1, stops: ['plex.service'] }],
+] as const)
+  test(`says once that an application without a check waits for its owner, who has rolled back its ${what}`, async () => {
+    const site = await installSite({ 100: scripted('plex', { released: '1.1', hasNoCheck: true, update }) }, { snapshot: 'keep' });
+    await site.morning(5);
+    assert.match(await site.show('rollback 100 --yes'), /takes back the update of application plex/);
+    await site.morning(7);
+    const mails = site.listMails().filter((mail) => /cannot update plex .*waits for a run that names its machine/.test(mail));
+    assert.deepEqual([mails.length, site.commands.length], [1, 1]);
+  });
 
 test('lets a new version wait while packages go in, also through a check that fails', async () => {
   const site = await installSite({ 100: scripted('sonarr', { released: '1.1' }) }, { application_delay_days: 3 });
@@ -154,4 +169,10 @@ test('keeps the delay of Pi-hole while GitHub does not answer its check', async 
   await site.morning(5);
   assert.deepEqual(site.commands, []);
   assert.match(await site.show('updates 100'), /GitHub has not answered Pi-hole/);
+});
+
+test('does not call a site up to date without mentioning its outdated applications', async () => {
+  const site = await installSite({ 100: scripted('sonarr', { released: '1.1' }) }, { applications: 'report' });
+  site.program.world.node('pve1').apt.pending = [];
+  assert.match(await site.show('updates --refresh'), /All 2 machines are up to date, apart from 1 application\./);
 });

@@ -65,8 +65,18 @@ export function listBlamedApplications({ title }: MachineRecord, state: RunState
   return (findMachinePlan(title, state)?.set?.changes.length ?? 0) === 0 ? outcomes : [];
 }
 
+/** A person's rollback also ends the problem of a failed update, so its application then waits like any other that was rolled back. */
 export function holdUndoneApplications(record: MachineRecord, runs: readonly string[]): MachineRecord {
+  const isFailureOpen =
+    record.unfinished?.some(({ work, result, run }) => work === 'command' && result === 'failed' && !runs.includes(run)) === true;
   const hold = (one: ApplicationRecord): ApplicationRecord => {
+    if (
+      one.kind !== 'command' &&
+      one.setback?.kind === 'failed' &&
+      !isFailureOpen &&
+      (one.lastUpdate === undefined || !runs.includes(one.lastUpdate.run))
+    )
+      return { ...one, setback: { ...one.setback, kind: 'rolled-back', isHeld: true } };
     if (one.lastUpdate === undefined || !runs.includes(one.lastUpdate.run)) return one;
     return { ...one, lastUpdate: undefined, ...(one.kind === 'command' ? { lastAttempt: undefined } : { setback: rollbackSetback }) };
   };

@@ -11,9 +11,15 @@ export function updatePatchDates(record: MachineRecord, state: RunState): Machin
   if (state.guestRollback !== undefined)
     return record.patchDates && !hasTurnFailed(turn) ? { ...record, patchDates: { ...record.patchDates, failed: false } } : record;
   const { patchedAtMs, updatePendingSinceMs: sinceMs } = record.patchDates ?? {};
-  // An `update` command can exit with 0 without having changed anything, so it does not count as patching by itself.
+  // Only a known application is sure to have changed, so the owner's own command does not count as patching by itself.
+  const hasNewApplication = listApplicationOutcomes(turn.machine, state).some(
+    ({ kind, result }) => kind !== 'command' && result === 'updated',
+  );
   const isPatched =
-    !hasTurnFailed(turn) && turn.isSkippedForFault !== true && !ranOnlyUpdateCommand(turn) && !wasOnlyWorkLeftUndone(turn, state);
+    !hasTurnFailed(turn) &&
+    turn.isSkippedForFault !== true &&
+    (hasNewApplication || !ranOnlyUpdateCommand(turn)) &&
+    !wasOnlyWorkLeftUndone(turn, state);
   // A turn that was skipped, or that failed at another step, says nothing about the command.
   const stillSinceMs = hasTurnFailed(turn) || wasTurnSkipped(turn, state) ? sinceMs : undefined;
   const isLeft =

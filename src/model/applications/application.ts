@@ -62,6 +62,11 @@ export const applicationSchema = z.object({
 });
 export type Application = Readonly<z.infer<typeof applicationSchema>>;
 
+/** Returns true if no check will ever show a newer version of it. */
+export function hasNoVersionCheck({ available }: Pick<Application, 'available'>): boolean {
+  return available.state === 'unknown' && available.failingSinceMs === undefined;
+}
+
 export function isSameApplication(one: Pick<Application, 'kind' | 'name'>, other: Pick<Application, 'kind' | 'name'>): boolean {
   return one.kind === other.kind && (one.kind === 'command' || one.name === other.name);
 }

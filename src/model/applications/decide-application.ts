@@ -6,11 +6,11 @@
  * | is up to date                                           | never                                       |
  * | has a new version                                       | once `application_delay_days` have passed   |
  * | cannot say, or its updater did not install that version | weekly, and the day after a first setback   |
- * | went down with its last update, or was rolled back      | with its next version, or by naming the guest |
+ * | failed and may be damaged, or was rolled back           | with its next version, or by naming the guest |
  */
 import { formatDays } from '../text/format.ts';
 import type { ApplicationRecord, ApplicationSetback } from './application-record.ts';
-import { isSameApplication, type Application, type ApplicationBlocker } from './application.ts';
+import { hasNoVersionCheck, isSameApplication, type Application, type ApplicationBlocker } from './application.ts';
 import { includesVersion } from './composite-version.ts';
 
 /** A person has started a `manual` run, and has also named the machine in a `named` one. */
@@ -47,7 +47,7 @@ export function decideApplication(facts: ApplicationFacts): ApplicationDecision 
   const setback = available.state === 'current' && found?.kind !== 'failed' ? undefined : found;
   // One refusal may be an outage of a server.
   const isTold = setback !== undefined && (setback.kind !== 'refused' || setback.attempts > 1);
-  const shown = isTold ? { blocker: { kind: setback.kind, reason: setback.reason } } : {};
+  const shown = isTold ? { blocker: { kind: setback.kind, reason: explainSetback(setback, application) } } : {};
   if (occasion === 'named' && setback !== undefined && setback.kind !== 'refused') return { isDue: true, ...shown };
   const attempt = record?.lastAttempt;
   const isNewTarget = target !== undefined && target !== attempt?.target;
@@ -75,10 +75,18 @@ function findSetback(
 
 export const rollbackSetback: ApplicationSetback = {
   kind: 'rolled-back',
-  reason: 'it waits for a newer version, or for a run that names its machine',
+  reason: '',
   attempts: 1,
   isHeld: true,
 };
+
+function explainSetback({ reason, isHeld }: ApplicationSetback, application: Pick<Application, 'available'>): string {
+  if (!isHeld) return reason;
+  const wait = hasNoVersionCheck(application)
+    ? 'it waits for a run that names its machine, because no check shows a newer version'
+    : 'it waits for a newer version, or for a run that names its machine';
+  return reason === '' ? wait : `${reason}; ${wait}`;
+}
 
 /** Two machines with one application, such as Pi-hole, often stand in for each other, so a harmful version waits a week on the second. */
 function explainDelay({ application, target, delayDays, otherMachines, occasion, nowMs }: ApplicationFacts): string | undefined {
@@ -91,10 +99,9 @@ function explainDelay({ application, target, delayDays, otherMachines, occasion,
   if (leftMs > 0) return `application_delay_days makes it wait ${formatDays(Math.ceil(leftMs / dayMs) * dayMs)} more`;
   const isHarmed = ({ setback, lastAttempt, ...other }: ApplicationRecord): boolean =>
     isSameApplication(other, application) &&
-    setback?.kind === 'failed' &&
-    setback.isHeld &&
+    setback?.isHeld === true &&
     lastAttempt?.target === target &&
     Math.abs(nowMs - (lastAttempt?.atMs ?? 0)) < weekMs;
   const harmed = occasion === 'named' ? undefined : otherMachines.find(({ applications = [] }) => applications.some(isHarmed));
-  return harmed && `this version has failed on ${harmed.title}, so it waits a week`;
+  return harmed && `this version has failed or was rolled back on ${harmed.title}, so it waits a week`;
 }

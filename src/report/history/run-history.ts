@@ -15,7 +15,7 @@ import { formatRollbackTarget } from '../../model/run/rollback.ts';
 import { getRunOutcome, isIdleRun } from '../../engine/outcome/outcome.ts';
 import type { RunOutcome } from '../../model/run/outcome.ts';
 import { listMachineOutcomes } from '../status/machine-rows.ts';
-import { hasRunChangedAnything } from '../../engine/turns/machine-changes.ts';
+import { hasRunChangedAnything, wasRolledBack } from '../../engine/turns/machine-changes.ts';
 import { getRunAudit, listResponsiblePeople } from '../run-report/audit-lines.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
 import { isChangeInPlace } from '../../model/run/temporary-change.ts';
@@ -63,9 +63,16 @@ function formatRunLine(state: RunState): string {
   const took = formatDuration(getDurationExcludingPausesMs(state.beganAtMs, state.lastAtMs, state.pauses));
   const outcome = getRunOutcome(state);
   const label = outcome === 'paused' ? `paused [${state.paused?.code ?? ''}]` : outcome;
+  const updated =
+    state.applicationOutcomes?.filter(
+      ({ subject, outcome: { kind, result } }) => kind !== 'command' && result === 'updated' && !wasRolledBack(subject, state),
+    ).length ?? 0;
+  const applications = updated === 0 ? '' : pluralize(updated, 'application');
   const facts =
     describeIntervention(state) ??
-    [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].filter(Boolean).join(', ');
+    [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), applications, pluralize(reboots, 'reboot')]
+      .filter(Boolean)
+      .join(', ');
   return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${label.padEnd(11)}  ${took.padEnd(11)}  ${[...describeProblems(state, listRepairedGuests(state)), facts, ...(state.schedule === undefined ? [] : [`schedule ${state.schedule.name}`]), ...(state.targets === undefined ? [] : [describeTargets(state.targets)]), ...listResponsiblePeople(state)].join('; ')}`;
 }
 

@@ -118,7 +118,11 @@ function describeSoundSite(facts: SiteFacts): Judgement {
   const kind = unchecked.length === 0 ? '' : unchecked.every((coverage) => coverage === 'stopped') ? 'running ' : 'checked ';
   const count = selectRows(facts, 'ok').length;
   const scope = describeScope(facts);
-  return ['ok', count === 1 ? `The only ${kind}machine${scope} is up to date` : `All ${count} ${kind}machines${scope} are up to date`];
+  const verdict = count === 1 ? `The only ${kind}machine${scope} is up to date` : `All ${count} ${kind}machines${scope} are up to date`;
+  const outdated = selectRows(facts, 'ok')
+    .flatMap(({ row }) => row.applications ?? [])
+    .filter(({ available }) => available.state === 'outdated');
+  return ['ok', outdated.length === 0 ? verdict : `${verdict}, apart from ${pluralize(outdated.length, 'application')}`];
 }
 
 function describeNextRun({ starts }: TimerOutlook, nowMs: number): string {

@@ -81,9 +81,10 @@ export async function planRequestedRollback(
     `discards all changes to its disks and settings since ${formatZonedDateTime(snapshotAtMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - snapshotAtMs))} ago)`,
     ...(restore === undefined ? [] : describeRestoreWork(restore, guest)),
     ...describeSharedWork(guest, cluster),
-    ...updates.map(({ name, from, to }) =>
-      name === updateCommandName ? 'takes back what its update command has done' : `${name} from ${to} back to ${from}`,
-    ),
+    ...updates.map(({ name, from, to }) => {
+      if (name === updateCommandName) return 'takes back what its update command has done';
+      return from === to ? `takes back the update of ${name}` : `${name} from ${to} back to ${from}`;
+    }),
     describeRollbackSave(save),
     ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
     ...newer.map((name) => `loses proxroll's newer snapshot ${name}, because its storage can only return to the newest one`),
