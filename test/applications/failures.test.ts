@@ -37,6 +37,7 @@ test('starts nothing after a failed build, and does not call it solved once the 
   const site = await installSite({ 100: scripted('sonarr', { released: '1.1', update: failingBuild }, bindMount) });
   await site.morning(5);
   assert.equal(site.runs(100, 'sonarr.service'), false);
+  assert.match(site.listMails().find((mail) => mail.includes('npm install')) ?? '', /^sonarr is down .*was not started again/);
   const system = site.getSystem(100);
   system.services = [...system.services, 'sonarr.service'];
   site.repositories.publishSecurityFix('libssl3t64', [system]);

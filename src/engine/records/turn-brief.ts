@@ -23,6 +23,10 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
   if (limit !== undefined) return describeSkippedReboot(limit);
   const advised = notes.find(({ advice, copy }) => advice !== undefined && copy === undefined);
   const failedRollback = judgeFailedRollback(title, state);
+  // Such a turn ends without a verification, but the services were read when the updater ended.
+  const isLeftDown =
+    first.code === 'upgrade.failed' &&
+    listBlamedApplications({ title }, state).some(({ kind, stoppedServices }) => kind !== 'command' && stoppedServices !== undefined);
   const later = advised === first || advised?.code === 'turn.undone' ? undefined : advised;
   return {
     headline: first.headline,
@@ -32,7 +36,7 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
       // The headline of a refused rollback lacks its cause.
       setback: later && (failedRollback === undefined && later.code !== 'check.blocked' ? later.headline : formatCauseWithoutAdvice(later)),
       rollbackLimit: notes.find(({ code }) => code === 'rollback.withheld')?.headline,
-      wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || undefined,
+      wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || isLeftDown || undefined,
       isUnchanged: judgeTurn(title, state) === 'failed-unchanged' || undefined,
       wasVerified: wasVerifiedAfterFailure(title, state) || undefined,
       isUpdateCleared: state.nodesDone.some(({ machine, isUpdateBlamed }) => machine === title && isUpdateBlamed === false) || undefined,

@@ -140,7 +140,7 @@ function listCauses(problem: MachineProblem): readonly string[] {
   const { application, code } = problem.facts ?? {};
   if (application === undefined) return [describeCause(problem)];
   const { name, reason } = application;
-  const update = reason === undefined ? `its application ${name} was updated` : `the update of ${name} failed (${quote(reason)})`;
+  const update = reason === undefined ? `it got a new version of ${name}` : `the update of ${name} failed (${quote(reason)})`;
   return code === 'rejoin.deadline' ? [update, describeCause(problem)] : [update];
 }
 
@@ -188,6 +188,8 @@ function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: Mach
   const { code, rollback, isSaved, setback } = facts;
   if (rollback !== undefined)
     return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? 'set aside' : 'lost'}`;
+  if (isUnconfirmed === true && facts.application !== undefined && facts.wasFoundDown === true)
+    return setback ?? 'its service was not started again, because the update may have converted its data';
   if (isUnconfirmed === true) return setback ?? 'it has not been checked since, so see whether it works';
   if (setback === undefined && facts.wasVerified === true && facts.isUnverified !== true) return 'it passed its verification afterwards';
   const isInCause = (code === 'rejoin.deadline' && facts.failedRollback === undefined) || facts.state === 'failed-later';
