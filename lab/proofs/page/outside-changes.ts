@@ -28,7 +28,12 @@ export async function verifyOutsideChanges(cluster: LabCluster): Promise<readonl
   await expect('echo new disk >/etc/proxroll/hold', () => bob.open('/'), /1 machine that you can see needs attention.*on hold/);
   await expect('rm /etc/proxroll/hold', () => anna.open('/machines/node/pve1'), /^(?!.*on hold).*Release/);
   if (cluster.nodes.length > 1)
-    await expect('echo new fan >/etc/proxroll/hold', () => anna.reload('/'), /1 machine needs attention.*new fan/, 'pve2');
+    await expect(
+      'mkdir -p /etc/proxroll; echo new fan >/etc/proxroll/hold',
+      () => anna.reload('/'),
+      /1 machine needs attention.*new fan/,
+      'pve2',
+    );
   await expect('systemctl stop proxroll.timer', () => bob.open('/'), /No run is scheduled/);
   return verdicts;
 }
