@@ -20,9 +20,9 @@ import { createNotProxmoxError, CommandRefusedError, createProxmoxTooOldError } 
 import { combineRunListeners, createNotificationListener } from './cli/actions/run-listeners.ts';
 import { createCliActions } from './cli/actions/cli-actions.ts';
 import type { CliActionDependencies } from './cli/actions/action-dependencies.ts';
-import { CommandFailedError, type HostShell } from './clients/core/command.ts';
+import type { HostShell } from './clients/core/command.ts';
 import { pveVersionQuery } from './clients/linux/host.ts';
-import { runQuery } from './clients/core/query.ts';
+import { tryQuery } from './clients/core/query.ts';
 import { webUiEnabledSymlink } from './clients/linux/systemd/proxroll-units.ts';
 import { isMetricsFileWanted } from './config/metrics-request.ts';
 import type { Config } from './config/schema.ts';
@@ -172,16 +172,13 @@ async function createRunListener(runtime: Runtime, loaded: NotificationReceiverS
 
 /** @throws CommandRefusedError if Proxmox VE is missing, broken or older than version 8. */
 async function assertSupportedProxmox(localShell: HostShell): Promise<void> {
-  const versionOrError = await runQuery(localShell, pveVersionQuery).catch((error: unknown) => error as Error);
-  if (versionOrError instanceof Error) {
-    // Exit code 127 means that the program was not found.
-    if (versionOrError instanceof CommandFailedError && versionOrError.answer.exitCode === 127)
-      throw createNotProxmoxError(versionOrError.message);
+  const version = await tryQuery(localShell, pveVersionQuery);
+  if (!version.known)
     throw new CommandRefusedError(
-      'the pveversion command failed on this node',
-      versionOrError.message,
+      'the version of Proxmox VE cannot be read on this node',
+      version.why,
       'fix the reported error, then try again',
     );
-  }
-  if (Number.parseInt(versionOrError, 10) < 8) throw createProxmoxTooOldError('this node', versionOrError);
+  if (version.value === undefined) throw createNotProxmoxError('the package pve-manager is not installed');
+  if (Number.parseInt(version.value, 10) < 8) throw createProxmoxTooOldError('this node', version.value);
 }

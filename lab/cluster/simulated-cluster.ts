@@ -2,6 +2,7 @@
  * This file runs the simulated cluster in real time behind the hosts. The simulation owns guests, HA, storages and tasks.
  * Power, packages, boots and membership come from the real hosts and are forwarded to it.
  */
+import { Mutex } from 'async-mutex';
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -84,10 +85,14 @@ export async function attachSimulatedCluster(
   };
   const world = new World(spec, realTimers, new SeededRandom(0));
   for (const { name } of cluster.nodes) world.node(name).bootId = cluster.record.boots(name).at(-1)?.bootId ?? '';
+  const syncFiles = createFileSync(cluster, world);
+  // As on a real node, the files show what a command has done by the time it ends.
   cluster.asked = (host, argv, { killed }) =>
-    runSimulatedCommand(world, host, toSimulatedArgv(argv), '', createKillSignal(cluster, host, killed));
+    runSimulatedCommand(world, host, toSimulatedArgv(argv), '', createKillSignal(cluster, host, killed)).finally(syncFiles);
   forwardHostEvents(cluster, world);
-  await startFileSync(cluster, world);
+  await syncFiles();
+  const syncPeriodically = (): void => void syncFiles().finally(() => setTimeout(syncPeriodically, 200));
+  syncPeriodically();
   return world;
 }
 
@@ -130,8 +135,8 @@ export function hasDebian13({ host }: SimulatedClusterNode): boolean {
   return readFileSync(join(host.root, 'etc/debian_version'), 'utf8').startsWith('13.');
 }
 
-/** Keeps /etc/pve and each node's list of active tasks in sync with the simulated cluster from now on. */
-async function startFileSync(cluster: SimulatedClusterHosts, world: World): Promise<void> {
+/** Creates the function that brings /etc/pve and each node's list of active tasks up to date with the simulated cluster. */
+function createFileSync(cluster: SimulatedClusterHosts, world: World): () => Promise<void> {
   const filesOf = (host: string) => {
     const files = world.pmxcfsFiles(host);
     if (files.has('corosync.conf')) files.set('corosync.conf', cluster.corosyncConf);
@@ -149,13 +154,9 @@ async function startFileSync(cluster: SimulatedClusterHosts, world: World): Prom
     for (const node of cluster.nodes) await writeTasks(node);
     await cluster.pmxcfs.keepLocks(Date.now());
   };
-  await syncFiles();
-  const syncPeriodically = () => {
-    syncFiles()
-      .catch((error: unknown) => console.error('lab: the files of Proxmox VE could not be written:', error))
-      .finally(() => setTimeout(syncPeriodically, 200));
-  };
-  syncPeriodically();
+  const mutex = new Mutex();
+  return () =>
+    mutex.runExclusive(syncFiles).catch((error: unknown) => console.error('lab: the files of Proxmox VE could not be written:', error));
 }
 
 /** Returns two VMs per node on shared storage, one container and, if there is more than one node, one HA-managed VM. */

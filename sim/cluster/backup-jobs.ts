@@ -1,4 +1,6 @@
 /** pvescheduler's backup jobs. Each node starts a job for its own guests, and drops a start for which it was down (`run_jobs` in PVE::Jobs). */
+import { findNextEventMs, parseCalendarEvent } from '../../src/model/time/calendar-event.ts';
+import { toLocalDate } from '../../src/model/time/time-zone.ts';
 import type { Argv } from '../../src/ports/shell.ts';
 import type { MigrationWorld } from '../guests/migration.ts';
 import type { SimNode } from '../hosts/node.ts';
@@ -35,36 +37,39 @@ export class SimBackupJobs {
     this.#schedule(job, this.#world.timers.now() - 1);
   }
 
-  /** Returns the rows of `/cluster/backup`. */
-  listRows(): readonly Readonly<Record<string, string | number | readonly string[] | undefined>>[] {
-    return this.#jobs.map(({ storage, node, vmids, exclude, excludesPaths, schedule, findNextStartMs, isInCron }, index) => {
-      const nextMs = findNextStartMs(this.#world.timers.now());
-      return {
-        ...{ id: `backup-${index}`, storage, node, enabled: 1 },
-        ...(vmids === undefined ? { all: 1, exclude: exclude?.join() } : { vmid: vmids.join() }),
-        ...(excludesPaths === true ? { 'exclude-path': ['/var/lib/docker'] } : {}),
-        schedule: schedule ?? new Date(nextMs).toISOString().slice(11, 16),
-        ...(isInCron ? {} : { type: 'vzdump', 'next-run': Math.floor(nextMs / 1000) }),
-      };
-    });
-  }
-
-  /** Returns jobs.cfg, without the options that proxroll reads through the API. */
+  /** Returns jobs.cfg. Source: `write_config` in PVE::SectionConfig. */
   formatConfig(): string {
-    return this.#jobs
-      .map(({ storage, isInCron }, index) => (isInCron ? '' : `vzdump: backup-${index}\n\tenabled 1\n\tstorage ${storage}\n\n`))
-      .join('');
+    const sections = this.#jobs.map((job, index) => {
+      const options = [['schedule', this.#formatSchedule(job)], ...listOptions(job)].map(([key, value]) => `\t${key} ${value}\n`);
+      return job.isInCron ? '' : `vzdump: backup-${index}\n${options.join('')}\n`;
+    });
+    return sections.join('');
   }
 
-  /** Returns vzdump.cron, likewise without most options. */
+  /** Returns vzdump.cron. Source: `write_vzdump_cron_config` in PVE::VZDump::Common. */
   formatCrontab(): string {
     const lines = this.#jobs
       .filter(({ isInCron }) => isInCron)
-      .map(({ storage, findNextStartMs }) => {
-        const start = new Date(findNextStartMs(this.#world.timers.now()));
-        return `${start.getUTCMinutes()} ${start.getUTCHours()} * * *           root vzdump --storage ${storage}\n`;
+      .map((job) => {
+        const start = toLocalDate(job.findNextStartMs(this.#world.timers.now()));
+        const options = listOptions(job).flatMap(([key, value]) =>
+          key === 'enabled' ? [] : key === 'vmid' ? value.split(',') : `--${key} ${value}`,
+        );
+        return `${start.getUTCMinutes()} ${start.getUTCHours()} * * *           root vzdump ${options.join(' ')}\n`;
       });
     return lines.join('');
+  }
+
+  /** A simulated job may start at any times, so its schedule is rewritten whenever it would not lead to the next one. */
+  #formatSchedule({ schedule = '', findNextStartMs }: SimBackupJob): string {
+    const nowMs = this.#world.timers.now();
+    const nextMs = findNextStartMs(nowMs);
+    const local = toLocalDate(nextMs).toISOString();
+    const fitting = [schedule, local.slice(11, 16), local.slice(11, 19)].find((text) => {
+      const event = parseCalendarEvent(text);
+      return event !== undefined && findNextEventMs(event, nowMs) === Math.floor(nextMs / 1000) * 1000;
+    });
+    return fitting ?? `${new Date(nextMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
   }
 
   #schedule(job: SimBackupJob, afterMs: number): void {
@@ -89,4 +94,17 @@ export class SimBackupJobs {
     if (!wasUp || node.power !== 'up') return world.log.record({ type: 'backup.skipped', node: node.name, storage });
     void world.log.withoutRecordingCommands(() => world.execute(node, ['vzdump', ...vmids, '--storage', storage, '--compress', 'zstd']));
   }
+}
+
+function listOptions({ storage, node, vmids, exclude = [], excludesPaths }: SimBackupJob): readonly (readonly [string, string])[] {
+  const options = {
+    all: vmids === undefined ? '1' : '',
+    enabled: '1',
+    exclude: vmids === undefined ? exclude.join() : '',
+    'exclude-path': excludesPaths === true ? '/var/lib/docker' : '',
+    node: node ?? '',
+    storage,
+    vmid: vmids?.join() ?? '',
+  };
+  return Object.entries(options).filter(([, value]) => value !== '');
 }

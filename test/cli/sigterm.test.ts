@@ -19,7 +19,7 @@ test(
   { skip: process.getuid?.() === 0 ? false : 'only root can put other programs in the place of those of the node', timeout: 15 * 60_000 },
   async () => {
     const begun = join(folder, 'begun');
-    writeFileSync(join(folder, 'pveversion'), '#!/bin/sh\necho pve-manager/9.0.1/0123456789abcdef\n', { mode: 0o755 });
+    writeFileSync(join(folder, 'dpkg-query'), '#!/bin/sh\necho "ii \t9.0.1"\n', { mode: 0o755 });
     writeFileSync(join(folder, 'cat'), `#!/bin/sh\necho $$ >>${begun}\nexec sleep 900\n`, { mode: 0o755 });
     const inPlace = 'mount --bind "$1" /usr/local/sbin && shift && exec "$@"';
     const argv = ['-m', 'sh', '-c', inPlace, 'sh', folder, process.execPath, main, 'check'];

@@ -4,7 +4,7 @@ import { UnparsableOutputError } from '../../src/clients/core/command.ts';
 import { clusterResourcesQuery } from '../../src/clients/proxmox/cluster/cluster-resources.ts';
 import { haManagerStatusQuery } from '../../src/clients/proxmox/ha-manager.ts';
 import { clusterMembersQuery } from '../../src/clients/proxmox/cluster/pmxcfs.ts';
-import { clusterTasksQuery } from '../../src/clients/proxmox/pvesh.ts';
+import { clusterTasksQuery } from '../../src/clients/proxmox/tasks.ts';
 import type { Query } from '../../src/clients/core/query.ts';
 import { quorumQuery } from '../../src/clients/proxmox/cluster/quorum.ts';
 import { upgradeSimulationQuery } from '../../src/clients/apt/simulation.ts';

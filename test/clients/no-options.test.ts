@@ -332,7 +332,7 @@ const wordless = new Set([
   'overflowedThinPoolsQuery',
   'aptTrialQuery',
   ...['completeRestartRiskFacts', 'readRestartRiskFacts', 'readFstabDisks'],
-  'backupJobsQuery',
+  ...['backupJobsQuery', 'chooseTasksQuery', 'configFilesQuery'],
   'activeTriggersQuery',
   'userLingersQuery',
   'haStartedVmidsQuery',

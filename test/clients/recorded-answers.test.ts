@@ -18,10 +18,9 @@ import * as host from '../../src/clients/linux/host.ts';
 import { corosyncLinksQuery, activeInterfaceNamesQuery } from '../../src/clients/linux/network.ts';
 import { runningContainersQuery, guestStatusQuery } from '../../src/clients/proxmox/guests/qm-pct.ts';
 import { clusterMembersQuery, guestLocationsQuery } from '../../src/clients/proxmox/cluster/pmxcfs.ts';
-import { clusterTasksQuery } from '../../src/clients/proxmox/pvesh.ts';
+import { clusterTasksQuery } from '../../src/clients/proxmox/tasks.ts';
 import { migrationPreconditionsQuery } from '../../src/stages/pve/clients/migration-preconditions.ts';
 import { glusterBricksQuery, glusterVolumesQuery } from '../../src/stages/pve/clients/redundancy/glusterfs.ts';
-import { pveVersionQuery } from '../../src/clients/linux/host.ts';
 import { textQuery, type Query } from '../../src/clients/core/query.ts';
 import { quorumQuery } from '../../src/clients/proxmox/cluster/quorum.ts';
 import type { Argv } from '../../src/ports/shell.ts';
@@ -50,7 +49,7 @@ const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = 
   [/^pct list$/, runningContainersQuery],
   [/^qm config \d+$/, guestConfig('qemu')],
   [/^pct config \d+$/, guestConfig('lxc')],
-  [/^pveversion$/, pveVersionQuery],
+  [/^pveversion$/, accepted],
   [/^ha-manager crm-command node-maintenance /, accepted],
   [/^apt-get -s dist-upgrade$/, upgradeSimulationQuery],
   [/^apt-get --print-uris /, upgradeDownloadSizeQuery({})],

@@ -74,7 +74,7 @@ function withoutBackupLocks(real: Ports): Ports {
 const scenario = buildScenario();
 
 function withoutBackupJobs(real: Ports): Ports {
-  return withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.includes('/cluster/backup') ? '[]' : stdout));
+  return withRewrittenOutput(real, (_command, { stdout }) => stdout.replaceAll(/^\/etc\/pve\/jobs\.cfg:.*\n/gm, ''));
 }
 
 export const plantedBackupBugs: readonly PlantedBug[] = [

@@ -483,7 +483,7 @@ config: { guests: { patch: { 120: { name: mail, snapshot: true } } } }
 do: [{ when: start, guest: 120, fails-next: snapshot }]`,
     ports: (real) =>
       withRewrittenOutput(real, ({ argv }, { stdout }) =>
-        argv.includes('listsnapshot') ? stdout.replace(/^.*proxroll-.*\n/m, '') : stdout,
+        argv[0] === 'cat' && argv[1]?.endsWith('/120.conf') === true ? stdout.replace(/^\[proxroll-[^]*/m, '') : stdout,
       ),
   },
 ];

@@ -44,7 +44,7 @@ test('a run starts one Perl tool at a time on its own node, and still migrates g
   };
   const { problems, world } = await runScenario(parseScenario(scenario, 'inline scenario'), runProxrollAgent, { hooks: [() => counter] });
   assert.deepEqual(problems, []);
-  assert.deepEqual([...tools].sort(), ['ha-manager', 'pct', 'perl', 'pvesh', 'pvesm']);
+  assert.deepEqual([...tools].sort(), ['ha-manager', 'perl', 'pvesh', 'pvesm']);
   assert.equal(mostTools, 1);
   const moves = world.log.entries.map(({ event }) => event).filter((event) => 'vmid' in event && [101, 102].includes(event.vmid));
   assert.deepEqual(

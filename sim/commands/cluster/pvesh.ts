@@ -117,7 +117,6 @@ const getHandlers: Readonly<Record<string, ((world: SimCluster, from: SimNode, t
   '/cluster/ha/resources': (world) => ({ value: listHaResourceRows(world) }),
   '/cluster/tasks': (world, from) => ({ value: listTasks(world, from) }),
   '/cluster/firewall/ipset': () => ({ value: [] }),
-  '/cluster/backup': (world) => ({ value: world.backupJobs.listRows() }),
   '/storage': (world) => ({ value: shuffleRows(world, listStorages(world)) }),
 };
 

@@ -11,7 +11,7 @@ import {
   simulateGuestUnlock,
 } from './lifecycle.ts';
 import { simulateRestore } from './restore.ts';
-import { simulateSnapshotDelete, simulateSnapshotList, simulateSnapshotRollback, simulateSnapshotCreate } from './snapshots.ts';
+import { simulateSnapshotDelete, simulateSnapshotRollback, simulateSnapshotCreate } from './snapshots.ts';
 import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
 
 export function simulatePct(process: SimProcess): number | Promise<number> {
@@ -41,8 +41,6 @@ export function simulatePct(process: SimProcess): number | Promise<number> {
       return simulateSnapshotDelete(process, 'lxc', args);
     case 'rollback':
       return simulateSnapshotRollback(process, 'lxc', args);
-    case 'listsnapshot':
-      return simulateSnapshotList(process, 'lxc', args);
     case 'restore':
       return simulateRestore(process);
     case 'unlock':

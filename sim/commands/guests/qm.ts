@@ -14,7 +14,7 @@ import {
   simulateGuestUnlock,
 } from './lifecycle.ts';
 import { simulateRestore } from './restore.ts';
-import { simulateSnapshotDelete, simulateSnapshotList, simulateSnapshotRollback, simulateSnapshotCreate } from './snapshots.ts';
+import { simulateSnapshotDelete, simulateSnapshotRollback, simulateSnapshotCreate } from './snapshots.ts';
 import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
 
 export function simulateQm(process: SimProcess): number | Promise<number> {
@@ -50,8 +50,6 @@ export function simulateQm(process: SimProcess): number | Promise<number> {
       return simulateSnapshotDelete(process, 'qemu', args);
     case 'rollback':
       return simulateSnapshotRollback(process, 'qemu', args);
-    case 'listsnapshot':
-      return simulateSnapshotList(process, 'qemu', args);
     case 'create':
       return simulateRestore(process);
     case 'unlock':

@@ -1,6 +1,6 @@
 /**
- * Simulates `snapshot`, `delsnapshot`, `rollback` and `listsnapshot` of `qm` and `pct` (recordings `qm-snapshot`,
- * `qm-delsnapshot`, `qm-rollback-not-last` and `qm-listsnapshot`).
+ * Simulates `snapshot`, `delsnapshot` and `rollback` of `qm` and `pct` (recordings `qm-snapshot`,
+ * `qm-delsnapshot` and `qm-rollback-not-last`).
  */
 import type { SimGuest, SnapshotLock } from '../../guests/guest.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -273,17 +273,4 @@ function runWithGuestLock(
     tasks.end(task, status);
     return status;
   });
-}
-
-const snapshotTimestamp = '2026-01-01 00:00:00';
-
-export function simulateSnapshotList(process: SimProcess, kind: Kind, { operands: [vmid] }: GuestCommandArgs): number {
-  const guest = findLocalGuestOrFail(process, kind, vmid);
-  if (guest === undefined) return 2;
-  const rows = [
-    ...guest.snapshots.map((name) => [name, snapshotTimestamp, 'no-description'] as const),
-    ['current', '', 'You are here!'] as const,
-  ];
-  process.out(...rows.map(([name, time, about], depth) => `${`${' '.repeat(depth)}\`-> ${name}`.padEnd(31)} ${time.padEnd(24)}${about}`));
-  return 0;
 }

@@ -30,7 +30,7 @@ export function createNotRootError(): CommandRefusedError {
 /**
  * Creates the error for a machine that is not a Proxmox VE node.
  *
- * @param evidence For example, `pveversion is not installed`.
+ * @param evidence For example, `the package pve-manager is not installed`.
  */
 export function createNotProxmoxError(evidence: string): CommandRefusedError {
   return new CommandRefusedError(
@@ -45,7 +45,7 @@ export function createNotProxmoxError(evidence: string): CommandRefusedError {
 /**
  * Creates the error for a node whose Proxmox VE release is too old.
  *
- * @param version The version that `pveversion` reports, such as `7.4-3`.
+ * @param version The version of pve-manager, such as `7.4-3`.
  */
 export function createProxmoxTooOldError(node: string, version: string): CommandRefusedError {
   return new CommandRefusedError(

@@ -88,10 +88,20 @@ export const nodeUptimeQuery: Query<NodeUptime> = textQuery(
   },
 );
 
-/** Returns the version of pve-manager, such as `9.2.11`, which is also the version of Proxmox VE. */
-export const pveVersionQuery: Query<string> = textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'pveversion'), (text, source) => {
-  return matchOutputOrThrow(text, /^pve-manager\/(\d+\.\d+[^\s/]*)/, 'pve-manager', source)[0];
-});
+/**
+ * Returns the version of pve-manager, such as `9.2.11`, which is also the version of Proxmox VE, or `undefined` if it is not installed.
+ * `pveversion` would load apt's whole cache for that.
+ */
+export const pveVersionQuery: Query<string | undefined> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.guestTool, 'dpkg-query', '-W', '-f=${db:Status-Abbrev}\\t${Version}\\n', 'pve-manager'),
+  ({ exitCode, stdout, stderr }, source, fail) => {
+    if (exitCode === 127 || stderr.includes('no packages found matching')) return undefined;
+    if (exitCode !== 0) throw fail();
+    // The second letter is the state: not installed, or only its configuration files remain.
+    if (/^.[nc].\t/.test(stdout)) return undefined;
+    return matchOutputOrThrow(stdout, /^...\t(\d+\.\d+\S*)/, 'pve-manager', source)[0];
+  },
+);
 
 /** Returns the release codename, such as `bookworm` or `trixie`. */
 export const osCodenameQuery: Query<string> = textQuery(

@@ -1,6 +1,6 @@
 /** Holds a turn back while a backup of the owner is running or due. When the time for waiting is used up, the turn is postponed. */
 import { tryQuery } from '../../clients/core/query.ts';
-import { clusterTasksQuery, filterRunningTasks, type ClusterTask } from '../../clients/proxmox/pvesh.ts';
+import { chooseTasksQuery, filterRunningTasks, type ClusterTask } from '../../clients/proxmox/tasks.ts';
 import { findBackupConflict, getRemainingWaitMs, isJobAffected, schedulerLagMs, trackBackupJob } from '../../gates/backups/backup-jobs.ts';
 import type { BackupConflict, TrackedBackupJob, TurnScope } from '../../gates/backups/backup-jobs.ts';
 import { formatBackupJob, moveScheduleAdvice } from '../../model/guests/backup-job.ts';
@@ -100,7 +100,7 @@ function mayMeetUnlistedBackup({ guests }: TurnScope, context: RunContext): bool
 async function readTasks(maxAgeMs: number, context: RunContext): Promise<QueryResult<readonly ClusterTask[]>> {
   const [state, { clock }] = [getState(context), context.runtime.ports];
   if (state.tasks !== undefined && clock.elapsed() - state.tasks.readAtMs < maxAgeMs) return state.tasks.result;
-  const result = await tryQuery(getLocalShell(context), clusterTasksQuery);
+  const result = await tryQuery(getLocalShell(context), chooseTasksQuery(context.getClusterState()));
   state.tasks = { readAtMs: clock.elapsed(), result };
   return result;
 }

@@ -1,6 +1,6 @@
 /** Reads the owner's backup jobs, and finds those that a plan's turns could disturb. */
 import { tryQuery } from '../../clients/core/query.ts';
-import { backupJobsQuery, type BackupJobSelection } from '../../clients/proxmox/pvesh.ts';
+import { backupJobsQuery, type BackupJobSelection } from '../../clients/proxmox/cluster/backup-jobs.ts';
 import { getMachineTurnScope, getNodeTurnScope, isJobAffected } from '../../gates/backups/backup-jobs.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';

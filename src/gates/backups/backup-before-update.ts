@@ -14,7 +14,7 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 import { adviseOnBlockingSaves } from '../../model/copies/saves.ts';
 
 /** These storages can snapshot every volume. */
-export const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd'];
+export const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd', 'btrfs'];
 
 function listDataVolumes({ volumes }: GuestConfig): readonly GuestVolume[] {
   return volumes.filter(({ key, use }) => (use === 'disk' || use === 'bind-mount') && !key.startsWith('unused'));
@@ -65,7 +65,7 @@ export function predictBackup(
 ): PlannedBackup {
   const included = listDataVolumes(config).filter((volume) => isInBackup(kind, volume));
   const leftOut = listVolumesLeftOut(kind, config);
-  const hasSnapshots = (volume: GuestVolume) => [...pluginsWithSnapshots, 'btrfs', 'drbd'].includes(findPlugin(volume, node, storages));
+  const hasSnapshots = (volume: GuestVolume) => [...pluginsWithSnapshots, 'drbd'].includes(findPlugin(volume, node, storages));
   if (kind === 'qemu') return { storage, leftOut };
   if (!included.every(hasSnapshots) || chooseBackupMode({ kind, node }, config, storages, isSnapshotRefused) === 'suspend')
     return { storage, leftOut, freeze: 'copy' };

@@ -78,7 +78,7 @@ export interface ClusterState {
   readonly migrationNetwork?: string;
   /** The `max_workers` setting in datacenter.cfg, which limits how many guests a node migrates at once. */
   readonly maxWorkers?: number;
-  /** This is missing if jobs.cfg and vzdump.cron have no backup job, which saves the slow query for their times. */
+  /** This is missing if jobs.cfg and vzdump.cron have no backup job. */
   readonly mayHaveBackupJobs?: true;
   /** This is only read before a run starts, and only if an Alertmanager is configured. */
   readonly alertmanager?: QueryResult<AlertmanagerFacts>;

@@ -1,7 +1,8 @@
 /** Finds the cluster's storages that a machine serves, and the guest backups that are written to them. */
 import type { ScheduledStorageServerJob } from '../../clients/proxmox/backup-server.ts';
 import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
-import { backupJobsQuery, clusterTasksQuery, filterRunningTasks } from '../../clients/proxmox/pvesh.ts';
+import { backupJobsQuery } from '../../clients/proxmox/cluster/backup-jobs.ts';
+import { chooseTasksQuery, filterRunningTasks } from '../../clients/proxmox/tasks.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { excludeOtherMachinesAddresses, findMachineConfig } from '../../config/machine-settings.ts';
 import { listStoragesServedByMachine } from '../../gates/disruption/dependencies.ts';
@@ -42,7 +43,10 @@ export async function readGuestBackupActivity(step: MachineStep, context: RunCon
   );
   if (!holdsBackups) return { running: [], next: [] };
   const { clock } = context.runtime.ports;
-  const { tasks, jobs } = await runQueries(getLocalShell(context), { tasks: clusterTasksQuery, jobs: backupJobsQuery(clock.now()) });
+  const { tasks, jobs } = await runQueries(getLocalShell(context), {
+    tasks: chooseTasksQuery(context.getClusterState()),
+    jobs: backupJobsQuery(clock.now()),
+  });
   const nowMs = clock.now();
   return {
     running: filterRunningTasks(unwrapQueryResultOrThrow(tasks))

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError, UnparsableOutputError } from '../../../src/clients/core/command.ts';
 import { bootIdQuery, osCodenameQuery, uptimeQuery } from '../../../src/clients/linux/host.ts';
-import { clusterMembersQuery } from '../../../src/clients/proxmox/cluster/pmxcfs.ts';
-import { pveVersionQuery } from '../../../src/clients/linux/host.ts';
+import { clusterMembersQuery, guestLocationsQuery } from '../../../src/clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, runQueryList, runQueries } from '../../../src/clients/core/query.ts';
 import type { Shell } from '../../../src/ports/shell.ts';
 import { ShellError } from '../../../src/ports/shell.ts';
@@ -22,10 +21,10 @@ function shellSaying(...answers: readonly ReturnType<typeof said>[]): Shell {
 
 test('runs a query against recorded output', async () => {
   const at = { host, shell: createReplayShell(readRecordings('pve-9.2')) };
-  assert.equal(await runQuery(at, pveVersionQuery), '9.2.11');
-  const { members, version } = await runQueries(at, { members: clusterMembersQuery, version: pveVersionQuery });
+  assert.equal((await runQuery(at, clusterMembersQuery)).ownNode, 'pve1');
+  const { members, guests } = await runQueries(at, { members: clusterMembersQuery, guests: guestLocationsQuery });
   assert.ok(members.known && members.value.ownNode === 'pve1');
-  assert.deepEqual(version, { known: true, value: '9.2.11' });
+  assert.ok(guests.known && guests.value.some(({ vmid }) => vmid === 100));
 });
 
 test('marks an unparsable batch result as unknown without affecting the others', async () => {

@@ -213,7 +213,14 @@ test('does not treat a sudo warning as an error reading a hold', () => {
 });
 
 test('the product version is that of pve-manager', () => {
-  assert.equal(pveVersionQuery.parse(toCommandResult(readRecording('pve-9.2', 'pveversion')), 'pve1'), '9.2.11');
-  assert.equal(parsed(pveVersionQuery, 'pve-manager/8.4.1~rc2/abc (running kernel: 6.8.12-4-pve)\n'), '8.4.1~rc2');
-  assertUnparsable(() => parsed(pveVersionQuery, 'bash: pve'), { command: 'pveversion', field: /^pve-manager$/ });
+  assert.equal(parsed(pveVersionQuery, 'ii \t9.2.11\n'), '9.2.11');
+  assert.equal(parsed(pveVersionQuery, 'iU \t8.4.1~rc2\n'), '8.4.1~rc2');
+  assert.equal(parsed(pveVersionQuery, 'rc \t8.4.1\n'), undefined);
+  const missing = { exitCode: 1, stdout: '', stderr: 'dpkg-query: no packages found matching pve-manager\n', tookMs: 1 };
+  assert.equal(pveVersionQuery.parse(missing, 'pve1'), undefined);
+  assert.throws(
+    () => pveVersionQuery.parse({ ...missing, exitCode: 2, stderr: 'dpkg-query: error: parsing file' }, 'pve1'),
+    /parsing file/,
+  );
+  assert.throws(() => parsed(pveVersionQuery, 'bash: pve'), /pve-manager/);
 });

@@ -31,7 +31,7 @@ for (const [minutes, expected] of [
     assert.deepEqual([await findKind(site), hasMetRunningJob(site.context)], [expected, false]);
   });
 
-for (const path of ['/cluster/backup', '/cluster/tasks'])
+for (const path of ['jobs.cfg', '/cluster/tasks'])
   test(`waits two minutes while ${path} cannot be read`, async () => {
     const site = await BackupSite.create();
     site.answers[path] = 1;
@@ -42,7 +42,7 @@ for (const path of ['/cluster/backup', '/cluster/tasks'])
 
 test('reads only what could concern the turn', async () => {
   const [site, withoutJobs] = [await BackupSite.create(), await BackupSite.create({ lacksJobs: true })];
-  for (const { answers } of [site, withoutJobs]) Object.assign(answers, { '/cluster/backup': 1, '/cluster/tasks': 1 });
+  for (const { answers } of [site, withoutJobs]) Object.assign(answers, { 'jobs.cfg': 1, '/cluster/tasks': 1 });
   assert.deepEqual([await findKind(withoutJobs), await findKind(site, { guests: [], storages: [] })], [undefined, undefined]);
   assert.equal(await findKind(site.scheduleJob(1), { guests: [], storages: ['nas'] }), undefined);
 });
@@ -61,7 +61,10 @@ test('a start that has passed counts until the scheduler must have noticed it', 
   await findKind(site);
   await site.scheduleJob(600).clock.pass(60_000);
   await site.clock.drive(waitForBackupJobs(turn, 600_000, site.context));
-  assert.deepEqual([site.elapsedMinutes, site.warnings[0]], [2, 'web: waiting up to 10 min for the backup job "daily", which starts now']);
+  assert.deepEqual(
+    [site.elapsedMinutes, site.warnings[0]],
+    [2, 'web: waiting up to 10 min for the backup job "14:00:00 UTC", which starts now'],
+  );
 });
 
 test('waits for a running job, and all waits share one limit', async () => {

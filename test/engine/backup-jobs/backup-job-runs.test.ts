@@ -68,7 +68,7 @@ test('obeys a pause during the wait', async () => {
 
 test('postpones a guest after two minutes if the jobs cannot be read', async () => {
   const rest =
-    "do: [{ when: start, call: fails, host: pve1, command: 'pvesh get /cluster/backup', as: no-answer, times: 99 }]\nexpect: { run: finished }";
+    "do: [{ when: start, call: fails, host: pve1, command: '.vmlist /etc/pve/jobs.cfg', as: no-answer, times: 99 }]\nexpect: { run: finished }";
   assert.match(
     await patchGuest('after: 9h', { rest }),
     /waiting up to 2 min for the backup jobs to be readable.*not started, because the backup jobs cannot be read/s,

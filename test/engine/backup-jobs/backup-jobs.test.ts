@@ -4,6 +4,7 @@ import { findAffectedBackupJobs, readBackupJobs } from '../../../src/engine/back
 import type { Runtime } from '../../../src/engine/context/runtime.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
+import { formatJobsOutput } from '../../builders/backup-jobs.ts';
 import { clusterState, config, guest } from '../../builders/cluster.ts';
 import { buildMachineStep, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 import { createAnsweringHost } from '../../support/answering-host.ts';
@@ -12,17 +13,17 @@ import type { Rollback } from '../../../src/model/run/rollback.ts';
 
 const guests = [guest(101, { pool: 'shop' }), guest(102, { node: 'pve2' }), guest(103, { unknownGroups: ['pool'] })];
 const cluster: ClusterState = { ...clusterState({ guests }), mayHaveBackupJobs: true };
-const jobs = [
-  { id: 'pool', pool: 'shop' },
-  { id: 'listed', vmid: '102' },
-  { id: 'rest', exclude: '101,102' },
-].map((job) => ({ ...job, 'next-run': 1 }));
+const jobs = formatJobsOutput({
+  pool: { schedule: 'daily', pool: 'shop' },
+  listed: { schedule: 'daily', vmid: '102' },
+  rest: { schedule: 'daily', exclude: '101,102' },
+});
 const drain = buildTestPlan({ nodePlans: [buildTestNodePlan({ drained: true }), buildTestNodePlan({ node: 'pve1' })] });
 
-function createRuntime(settings: object = {}, answer: string | number = JSON.stringify(jobs)): Runtime {
+function createRuntime(settings: object = {}, answer: string | number = jobs): Runtime {
   return {
     config: { ...config(), ...settings },
-    ports: { clock: { now: (): number => 0 }, shell: createAnsweringHost('pve1', { '/cluster/backup': answer }).shell },
+    ports: { clock: { now: (): number => 0 }, shell: createAnsweringHost('pve1', { 'jobs.cfg': answer }).shell },
   } as Runtime;
 }
 

@@ -7,6 +7,7 @@ import { createRunContext, type RunContext } from '../../../src/engine/context/r
 import type { Runtime } from '../../../src/engine/context/runtime.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
+import { formatJobsOutput } from '../../builders/backup-jobs.ts';
 import { clusterState, config } from '../../builders/cluster.ts';
 import { createAnsweringHost } from '../../support/answering-host.ts';
 
@@ -75,12 +76,11 @@ export class BackupSite {
   }
 
   scheduleJob(inMinutes: number): this {
-    const nowS = Math.floor(this.clock.now() / 1000);
-    const other = { id: 'other', vmid: '103', 'next-run': nowS + 40_000 };
-    this.answers['/cluster/backup'] = JSON.stringify([
-      other,
-      { id: 'own', schedule: 'daily', vmid: '101', 'next-run': nowS + inMinutes * 60 },
-    ]);
+    const formatStart = (inS: number): string => `${new Date(this.clock.now() + inS * 1000).toISOString().slice(11, 19)} UTC`;
+    this.answers['jobs.cfg'] = formatJobsOutput({
+      other: { schedule: formatStart(40_000), vmid: '103' },
+      own: { schedule: formatStart(inMinutes * 60), vmid: '101' },
+    });
     return this;
   }
 

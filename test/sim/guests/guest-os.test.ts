@@ -59,7 +59,7 @@ test('reads the pending packages of a container and a VM with the same clients a
     for (const [name, reading] of Object.entries(seen)) assert.ok(reading.known, `${name}: ${reading.known ? '' : reading.why}`);
     assert.deepEqual(seen.pending.known && seen.pending.value.changes.map(({ name }) => name), ['openssl']);
     assert.ok(seen.installed.known && seen.installed.value['pve-manager'] === undefined);
-    await assert.rejects(clock.drive(runQuery({ shell, host }, pveVersionQuery)), /not found/);
+    assert.equal(await clock.drive(runQuery({ shell, host }, pveVersionQuery)), undefined);
   }
 });
 

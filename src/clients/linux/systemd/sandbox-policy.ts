@@ -7,8 +7,7 @@
 import type { ShellCommand } from '../../../ports/shell.ts';
 
 /** These only talk to a daemon or use `/etc/pve`. proxroll's Perl scripts talk to a guest's socket. */
-const daemonClients =
-  /^(systemctl|systemd-run|busctl|journalctl|timedatectl|ceph|corosync-(cfgtool|quorumtool)|ha-manager|pveversion|perl)$/;
+const daemonClients = /^(systemctl|systemd-run|busctl|journalctl|timedatectl|ceph|corosync-(cfgtool|quorumtool)|ha-manager|perl)$/;
 const readers =
   /^(cat|grep|head|tail|stat|find|ls|od|awk|date|uname|hostname|true|ps|ip|getent|dpkg(-query)?|apt-(get|cache|config|mark))$/;
 const fileWriters = /^(mkdir|rmdir|touch|tee|mv|rm|install|sync)$/;

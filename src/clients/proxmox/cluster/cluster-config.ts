@@ -4,13 +4,12 @@
  */
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { ResourceMappingFacts } from '../../../model/cluster/cluster-state.ts';
-import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import { splitAndSortList } from '../../core/lenient-json.ts';
 import { parseHaConfig, type HaConfig } from './ha-config.ts';
 import { getValue, isSet, parseSections, type Section } from './section-config.ts';
 import { findStorageServers, type StorageServerConfig } from './storage-servers.ts';
-import { groupGrepLinesByFile } from './pmxcfs.ts';
-import { rawQuery, createUnparsableOutputError, type Query } from '../../core/query.ts';
+import { configFilesQuery } from './pmxcfs.ts';
+import type { Query } from '../../core/query.ts';
 import { isSharedStorageType, type StorageConfig } from '../pvesh.ts';
 
 export interface ReplicationJob {
@@ -52,58 +51,43 @@ export interface ClusterConfig extends HaConfig, StorageServerConfig {
   readonly hasBackupJobs?: true;
 }
 
-// `.vmlist` always exists, and is read together with the optional config files. If it is missing from the output too, then `/etc/pve`
-// itself cannot be read.
-const sentinelFile = '/etc/pve/.vmlist';
 const configFiles = [
   ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg'],
   ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'storage.cfg'],
   ...['jobs.cfg', 'vzdump.cron'],
 ];
 
-/**
- * Reads the cluster's config files in `/etc/pve` with one command. Missing files are normal, because not every cluster has HA rules,
- * mappings or replication.
- *
- * @throws CommandFailedError if `/etc/pve/.vmlist`, which always exists, cannot be read.
- */
-export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'grep', '-sH', '', sentinelFile, ...configFiles.map((file) => `/etc/pve/${file}`)),
-  (result, source, fail) => {
-    const texts = groupGrepLinesByFile(result.stdout, source);
-    if (result.exitCode > 2 || (result.exitCode !== 0 && !texts.has('.vmlist'))) throw fail();
-    if (!texts.has('.vmlist')) throw createUnparsableOutputError(source, 'the guest list', result.stdout);
-    const sections = (file: string) => parseSections(texts.get(file) ?? []);
-    // If an option is repeated, Proxmox VE uses the last value.
-    const options = new Map((texts.get('datacenter.cfg') ?? []).flatMap(parseDatacenterOption));
-    const option = (name: string) => options.get(name);
-    const [crs, maxWorkers] = [option('crs'), Number(option('max_workers'))];
-    const storages = parseStorages(sections('storage.cfg'));
-    const migrationNetwork = /(?:^|,)network=([^,]+)/.exec(option('migration') ?? '')?.[1];
-    // Every installation has this file, but usually only with comments and PATH.
-    const hasCronJobs = (texts.get('vzdump.cron') ?? []).some((line) => /^\d/.test(line));
-    return {
-      mappings: [
-        ...parseMappings('pci', sections('mapping/pci.cfg')),
-        ...parseMappings('usb', sections('mapping/usb.cfg')),
-        ...parseMappings('dir', sections('mapping/directory.cfg')),
-      ],
-      replication: sections('replication.cfg').flatMap(parseReplicationJob),
-      ...parseHaConfig(sections('ha/rules.cfg'), sections('ha/groups.cfg'), sections('ha/resources.cfg')),
-      networkNodes: mapNetworksToNodes(sections('sdn/zones.cfg'), sections('sdn/vnets.cfg')),
-      ...findStorageServers(sections('storage.cfg')),
-      storageFolders: sections('storage.cfg').flatMap(parseStorageFolder),
-      mappedFolders: sections('mapping/directory.cfg').flatMap(parseMappedFolders),
-      thinPools: sections('storage.cfg').flatMap(parseThinPool),
-      zfsPools: sections('storage.cfg').flatMap(parseZfsPool),
-      volumeChains: sections('storage.cfg').flatMap(parseVolumeChain),
-      snippetFolders: findSnippetFolders(sections('storage.cfg')),
-      ...omitUndefined({ storages, crs, migrationNetwork }),
-      ...(maxWorkers >= 1 ? { maxWorkers } : {}),
-      ...(hasCronJobs || sections('jobs.cfg').some(({ type }) => type === 'vzdump') ? { hasBackupJobs: true } : {}),
-    };
-  },
-);
+export const clusterConfigQuery: Query<ClusterConfig> = configFilesQuery(configFiles, (texts) => {
+  const sections = (file: string) => parseSections(texts.get(file) ?? []);
+  // If an option is repeated, Proxmox VE uses the last value.
+  const options = new Map((texts.get('datacenter.cfg') ?? []).flatMap(parseDatacenterOption));
+  const option = (name: string) => options.get(name);
+  const [crs, maxWorkers] = [option('crs'), Number(option('max_workers'))];
+  const storages = parseStorages(sections('storage.cfg'));
+  const migrationNetwork = /(?:^|,)network=([^,]+)/.exec(option('migration') ?? '')?.[1];
+  // Every installation has this file, but usually only with comments and PATH.
+  const hasCronJobs = (texts.get('vzdump.cron') ?? []).some((line) => /^\d/.test(line));
+  return {
+    mappings: [
+      ...parseMappings('pci', sections('mapping/pci.cfg')),
+      ...parseMappings('usb', sections('mapping/usb.cfg')),
+      ...parseMappings('dir', sections('mapping/directory.cfg')),
+    ],
+    replication: sections('replication.cfg').flatMap(parseReplicationJob),
+    ...parseHaConfig(sections('ha/rules.cfg'), sections('ha/groups.cfg'), sections('ha/resources.cfg')),
+    networkNodes: mapNetworksToNodes(sections('sdn/zones.cfg'), sections('sdn/vnets.cfg')),
+    ...findStorageServers(sections('storage.cfg')),
+    storageFolders: sections('storage.cfg').flatMap(parseStorageFolder),
+    mappedFolders: sections('mapping/directory.cfg').flatMap(parseMappedFolders),
+    thinPools: sections('storage.cfg').flatMap(parseThinPool),
+    zfsPools: sections('storage.cfg').flatMap(parseZfsPool),
+    volumeChains: sections('storage.cfg').flatMap(parseVolumeChain),
+    snippetFolders: findSnippetFolders(sections('storage.cfg')),
+    ...omitUndefined({ storages, crs, migrationNetwork }),
+    ...(maxWorkers >= 1 ? { maxWorkers } : {}),
+    ...(hasCronJobs || sections('jobs.cfg').some(({ type }) => type === 'vzdump') ? { hasBackupJobs: true } : {}),
+  };
+});
 
 function parseDatacenterOption(line: string): readonly (readonly [name: string, value: string])[] {
   const [, name, value] = /^(\w+):\s*(\S.*)$/s.exec(line) ?? [];

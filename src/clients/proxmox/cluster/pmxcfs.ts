@@ -7,6 +7,7 @@ import { corosyncConfigQuery } from './corosync-config.ts';
 import { memberNameSchema } from './member-name.ts';
 import { lenientBooleanSchema, lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../../core/lenient-json.ts';
 import {
+  rawQuery,
   runQuery,
   nonEmptyLines,
   matchOutputOrThrow,
@@ -110,6 +111,23 @@ export function groupGrepLinesByFile(stdout: string, source: CommandOutputOrigin
     lines.push(text);
   }
   return files;
+}
+
+/**
+ * Reads files in `/etc/pve` with one command. Missing files are normal, because not every cluster has HA rules, mappings or jobs. `.vmlist`
+ * always exists, and is read with them: if it is missing from the output too, `/etc/pve` itself cannot be read, and the query fails.
+ */
+export function configFilesQuery<T>(
+  files: readonly string[],
+  parse: (texts: ReadonlyMap<string, readonly string[]>, source: CommandOutputOrigin) => T,
+): Query<T> {
+  const paths = ['.vmlist', ...files].map((file) => `/etc/pve/${file}`);
+  return rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'grep', '-sH', '', ...paths), (result, source, fail) => {
+    const texts = groupGrepLinesByFile(result.stdout, source);
+    if (result.exitCode > 2 || (result.exitCode !== 0 && !texts.has('.vmlist'))) throw fail();
+    if (!texts.has('.vmlist')) throw createUnparsableOutputError(source, 'the guest list', result.stdout);
+    return parse(texts, source);
+  });
 }
 
 const vmlistSchema = z.object({

@@ -1,30 +1,86 @@
 /** Lists, takes, restores and deletes guest snapshots. `qm` and `pct` have the same subcommands for that. */
 import { isSavedSnapshotName } from '../../../model/records/guest-copy.ts';
+import type { SnapshotTree } from '../../../model/copies/snapshot-history.ts';
 import { z } from 'zod';
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { Argv, GuestExecRoute, ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { jsonQuery, lenientBooleanSchema } from '../../../clients/core/lenient-json.ts';
-import { nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
+import { textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/systemd/unit-names.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import { wasCommandRefusedByLock } from '../../../clients/proxmox/guests/qm-pct.ts';
 
 type GuestRef = Pick<GuestExecRoute, 'kind' | 'vmid'>;
 
-/**
- * Lists a guest's snapshots in the order in which `qm` or `pct` prints them, without the pseudo-snapshot `current`. The parser is based on
- * the recorded command output `qm-listsnapshot`.
- */
-export function guestSnapshotsQuery({ kind, vmid }: GuestRef): Query<readonly string[]> {
-  return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, getGuestCliTool(kind), 'listsnapshot', `${vmid}`), (text, source) => {
-    const names = nonEmptyLines(text).map((line) => {
-      const [name] = matchOutputOrThrow(line, /^\s*`-> (\S+)\s/, 'a snapshot', source);
-      return name;
-    });
-    if (!names.includes('current')) throw createUnparsableOutputError(source, 'the guest as it is now', text);
-    return names.filter((name) => name !== 'current');
+/** Reads a guest's configuration file, which takes milliseconds where `listsnapshot` and `status` take a second of CPU. */
+function guestFileQuery<T>(
+  node: string,
+  { kind, vmid }: GuestRef,
+  parse: (current: string, snapshots: readonly SnapshotSection[]) => T,
+): Query<T> {
+  const path = `/etc/pve/nodes/${node}/${kind === 'qemu' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;
+  return textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), (text, source) => {
+    const [current = '', ...sections] = text.split(/^\[/m);
+    // The error quotes nothing, because the file may hold a password.
+    if (!/^[a-z]\w*: /m.test(current)) throw createUnparsableOutputError(source, "a guest's configuration", '');
+    return parse(
+      current,
+      sections.flatMap((section) => parseSnapshotSection(section, kind)),
+    );
   });
+}
+
+interface SnapshotSection {
+  readonly name: string;
+  readonly parent: string | undefined;
+  readonly takenAtS: number | undefined;
+  readonly state: string | undefined;
+}
+
+/** Pending changes and special sections are no snapshots. Source: `parse_vm_config` in PVE::QemuServer, and `parse_pct_config`. */
+function parseSnapshotSection(section: string, kind: GuestRef['kind']): readonly SnapshotSection[] {
+  const name = /^([a-z][\w-]+)\]/i.exec(section)?.[1];
+  if (name === undefined || (kind === 'qemu' && name.toLowerCase() === 'pending')) return [];
+  const time = /^snaptime: *(\d{1,12})$/m.exec(section)?.[1];
+  return [
+    {
+      name,
+      parent: findValue(section, 'parent'),
+      takenAtS: time === undefined ? undefined : Number(time),
+      state: findValue(section, 'snapstate'),
+    },
+  ];
+}
+
+function findValue(section: string, key: string): string | undefined {
+  return new RegExp(`^${key}: *(\\S+)`, 'm').exec(section)?.[1];
+}
+
+/** Lists a guest's snapshots as `listsnapshot` does: each before its children, and siblings oldest first (`print_snapshot_tree`). */
+export function guestSnapshotsQuery(node: string, guest: GuestRef): Query<readonly string[]> {
+  return guestFileQuery(node, guest, (_current, snapshots) => {
+    const oldestFirst = [...snapshots].sort((a, b) => (a.takenAtS ?? 0) - (b.takenAtS ?? 0));
+    const names = new Set<string>();
+    const visit = ({ name }: SnapshotSection): void => {
+      if (names.has(name)) return;
+      names.add(name);
+      for (const child of oldestFirst.filter(({ parent }) => parent === name)) visit(child);
+    };
+    const roots = oldestFirst.filter(({ parent }) => snapshots.every(({ name }) => name !== parent));
+    // A snapshot whose parents form a circle has no root, but exists.
+    for (const snapshot of [...roots, ...oldestFirst]) visit(snapshot);
+    return [...names];
+  });
+}
+
+/** Source: `__snapshot_commit`, `snapshot_rollback` and `snapshot_delete` in PVE::AbstractConfig. */
+export function snapshotTreeQuery(node: string, guest: GuestRef): Query<SnapshotTree> {
+  return guestFileQuery(node, guest, (current, snapshots) => ({
+    parent: findValue(current, 'parent'),
+    snapshots: snapshots.flatMap(({ name, parent, takenAtS }) => (takenAtS === undefined ? [] : { name, parent, atMs: takenAtS * 1000 })),
+  }));
 }
 
 export interface GuestSnapshotState {
@@ -33,20 +89,11 @@ export interface GuestSnapshotState {
   readonly unfinished: readonly { readonly name: string; readonly state: string }[];
 }
 
-/** Reads the lock and the unfinished snapshots from the guest's configuration file, because `listsnapshot` shows neither. */
-export function guestSnapshotStateQuery(node: string, { kind, vmid }: GuestRef): Query<GuestSnapshotState> {
-  const path = `/etc/pve/nodes/${node}/${kind === 'qemu' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;
-  return textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), (text, source) => {
-    const [current = '', ...sections] = text.split(/^\[/m);
-    // The error quotes nothing, because the file may hold a password.
-    if (!/^[a-z]\w*: /m.test(current)) throw createUnparsableOutputError(source, "a guest's configuration", '');
-    const lock = /^lock: *(\S+)/m.exec(current)?.[1];
-    const unfinished = sections.flatMap((section) => {
-      const state = /^snapstate: *(\S+)/m.exec(section)?.[1];
-      return state === undefined ? [] : [{ name: section.slice(0, section.indexOf(']')), state }];
-    });
-    return { ...(lock === undefined ? {} : { lock }), unfinished };
-  });
+export function guestSnapshotStateQuery(node: string, guest: GuestRef): Query<GuestSnapshotState> {
+  return guestFileQuery(node, guest, (current, snapshots) => ({
+    ...omitUndefined({ lock: findValue(current, 'lock') }),
+    unfinished: snapshots.flatMap(({ name, state }) => (state === undefined ? [] : [{ name, state }])),
+  }));
 }
 
 /** Asks whether all of a guest's volumes support snapshots. The query must run on the guest's node. */

@@ -1,16 +1,7 @@
-/** Reads the traces that a rollback or restore leaves in Proxmox VE: its task with its log, and the guest's `parent`. */
+/** Reads the traces that a rollback or restore leaves in Proxmox VE: its task, with its log. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../clients/core/command.ts';
-import {
-  createUnparsableOutputError,
-  isFileNotFound,
-  matchOutputOrThrow,
-  nonEmptyLines,
-  rawQuery,
-  textQuery,
-  type Query,
-} from '../../../clients/core/query.ts';
-import type { SnapshotTask, SnapshotTree } from '../../../model/copies/snapshot-history.ts';
-import type { GuestExecRoute } from '../../../ports/shell.ts';
+import { isFileNotFound, matchOutputOrThrow, nonEmptyLines, rawQuery, type Query } from '../../../clients/core/query.ts';
+import type { SnapshotTask } from '../../../model/copies/snapshot-history.ts';
 
 const taskLine = /^(UPID:(?:[^:]*:){3}([0-9A-F]{8}):(?:qm|vz)(snapshot|delsnapshot|rollback|restore):(\d{1,10}):[^:]*:)(.*)$/;
 
@@ -50,24 +41,5 @@ export function restoredArchiveQuery(upid: string): Query<string | undefined> {
   return rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'grep', '-hE', pattern, path), (result, _source, fail) => {
     if (result.exitCode > 1 && !isFileNotFound(result)) throw fail();
     return archiveName.exec(result.stdout)?.[0];
-  });
-}
-
-/** Source: `__snapshot_commit`, `snapshot_rollback` and `snapshot_delete` in PVE::AbstractConfig. */
-export function snapshotTreeQuery(node: string, { kind, vmid }: Pick<GuestExecRoute, 'kind' | 'vmid'>): Query<SnapshotTree> {
-  const path = `/etc/pve/nodes/${node}/${kind === 'qemu' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;
-  return textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), (text, source) => {
-    const [current = '', ...sections] = text.split(/^\[/m);
-    // The error quotes nothing, because the file may hold a password.
-    if (!/^[a-z]\w*: /m.test(current)) throw createUnparsableOutputError(source, "a guest's configuration", '');
-    const findParent = (section: string): string | undefined => /^parent: *(\S+)/m.exec(section)?.[1];
-    // Sections such as `[PENDING]` have no time.
-    const snapshots = sections.flatMap((section) => {
-      const atS = /^snaptime: *(\d{1,12})$/m.exec(section)?.[1];
-      return atS === undefined
-        ? []
-        : { name: section.slice(0, section.indexOf(']')), parent: findParent(section), atMs: Number(atS) * 1000 };
-    });
-    return { parent: findParent(current), snapshots };
   });
 }

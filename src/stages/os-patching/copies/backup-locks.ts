@@ -3,7 +3,7 @@ import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { containerUnfreezeCommand, didCommandFailBeforeTouchingGuest, guestUnlockCommand } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
+import { chooseTasksQuery, filterRunningTasks } from '../../../clients/proxmox/tasks.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { confirmStepNotHalted } from '../../../engine/disruptions/step-permission.ts';
@@ -28,7 +28,7 @@ import { measureAge } from '../../../model/time/age.ts';
 
 /** A node runs one vzdump at a time, and a job for several guests names none of them. */
 async function findCompetingTask(node: string, vmid: number | undefined, context: RunContext): Promise<TaskFacts | undefined> {
-  const tasks = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery));
+  const tasks = filterRunningTasks(await runQuery(getLocalShell(context), chooseTasksQuery(context.getClusterState())));
   return tasks.find((task) => task.id === `${vmid}` || (task.type === 'vzdump' && task.node === node));
 }
 
@@ -124,7 +124,8 @@ export async function removeBackupLeftovers(
     const { lock, unfinished } = await runQuery(hostShell, guestSnapshotStateQuery(node, guest));
     if (lock === 'backup') return job.kind === 'absent' ? 'lock-before-boot' : 'lock';
     if (unfinished.some(({ name }) => name === temporarySnapshot)) return 'unfinished-snapshot';
-    if (guest.kind !== 'lxc' || !(await runQuery(hostShell, guestSnapshotsQuery(guest))).includes(temporarySnapshot)) return undefined;
+    if (guest.kind !== 'lxc' || !(await runQuery(hostShell, guestSnapshotsQuery(hostShell.host.name, guest))).includes(temporarySnapshot))
+      return undefined;
     return lock === undefined ? 'snapshot' : 'snapshot-of-locked-guest';
   };
   const leaveSnapshot = async (): Promise<undefined> => {

@@ -75,7 +75,7 @@ export async function startCopy(step: MachineStep, order: CopyOrder, context: Ru
   const { run } = context.state();
   if (order.kind === 'snapshot') {
     const [{ hostShell, unit, guest }, name] = [order.tool, getSnapshotName(step, order, context)];
-    if (!(await runQuery(hostShell, guestSnapshotsQuery(guest))).includes(name))
+    if (!(await runQuery(hostShell, guestSnapshotsQuery(hostShell.host.name, guest))).includes(name))
       await startSystemdJob(hostShell, unit, takeSnapshotArgv(guest, name));
     return undefined;
   }
@@ -111,7 +111,7 @@ async function readSnapshotProgress(step: MachineStep, order: SnapshotOrder, con
   const failed = job.kind === 'failed' ? ({ kind: 'failed', failure: { code: 'failed', why: job.cause } } as const) : undefined;
   // The undo of a failed update removes what its snapshot has left. A save is part of an undo, and must clean up itself.
   if (failed !== undefined && purpose === 'update') return failed;
-  if (!(await runQuery(hostShell, guestSnapshotsQuery(guest))).includes(name)) return failed ?? { kind: 'absent' };
+  if (!(await runQuery(hostShell, guestSnapshotsQuery(hostShell.host.name, guest))).includes(name)) return failed ?? { kind: 'absent' };
   if (job.kind === 'succeeded' && purpose === 'update') return { kind: 'made', name };
   // An unfinished snapshot is listed like any other.
   const leftovers = await readSnapshotLeftovers(tool, name, 'create');

@@ -36,7 +36,7 @@ export interface HostedGuest {
 }
 
 export async function identifySnapshots(tracker: CopyTracker, { hostShell, guest }: HostedGuest): Promise<void> {
-  const names = await runQuery(hostShell, guestSnapshotsQuery(guest));
+  const names = await runQuery(hostShell, guestSnapshotsQuery(hostShell.host.name, guest));
   const expected = tracker.list().filter(isSnapshotCopy);
   for (const copy of expected) if (names.every((name) => name !== copy.name)) await tracker.record(copy, 'gone');
   for (const name of names) {
@@ -82,7 +82,7 @@ export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, t
     await tracker.record(copy, 'deleting');
     job = await finishGuestJob(target, context, deleteSnapshotArgv(guest, name));
   }
-  const names = await runQuery(hostShell, guestSnapshotsQuery(guest));
+  const names = await runQuery(hostShell, guestSnapshotsQuery(hostShell.host.name, guest));
   if (!names.includes(name)) return tracker.record(copy, 'gone');
   const hasTried = context.state().copyChecks?.some((check) => check.copy.name === name && check.copy.state === 'deleting') === true;
   if (hasTried && (await readLeftovers(target, name)).leftovers.kind === 'repairable')

@@ -1,6 +1,6 @@
 /** Ends a restore whose job is over, in the run that has begun it or in a later one. The guest then has one of its two complete states. */
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
-import { clusterTasksQuery } from '../../../clients/proxmox/pvesh.ts';
+import { chooseTasksQuery } from '../../../clients/proxmox/tasks.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
@@ -96,7 +96,7 @@ export async function endRestore(site: RestoreToEnd, job: SystemdJobState, conte
 
 async function hasBeenTakenOver(site: RestoreToEnd, context: RunContext): Promise<boolean> {
   const { hostShell, guest, restore } = site;
-  const tasks = await runQuery(getLocalShell(context), clusterTasksQuery);
+  const tasks = await runQuery(getLocalShell(context), chooseTasksQuery(context.getClusterState()));
   if (tasks.some(({ id, type, outcome }) => id === `${guest.vmid}` && /^(qm|vz)restore$/.test(type) && outcome === undefined))
     throw new UnreadableStateError('a restore of the guest is running');
   const progress = await readRestoreProgress(site);

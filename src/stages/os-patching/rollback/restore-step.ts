@@ -138,7 +138,7 @@ async function deleteOwnSnapshots(step: MachineStep, names: readonly string[], c
     const copy = tracker.list().find((one) => one.name === name);
     if (copy !== undefined) await tracker.record(copy, 'deleting');
     const job = await finishGuestJob(target, context, deleteSnapshotArgv(target.guest, name));
-    if ((await runQuery(target.hostShell, guestSnapshotsQuery(target.guest))).includes(name))
+    if ((await runQuery(target.hostShell, guestSnapshotsQuery(target.hostShell.host.name, target.guest))).includes(name))
       throw createRollbackRefusal(
         step,
         `its snapshot ${name} could not be deleted${job.kind === 'failed' ? `: ${job.cause}` : ''}`,

@@ -1,6 +1,6 @@
 /** Reads what the gate in `gates/rollback/save-before-rollback.ts` needs right before a guest's volumes are reset. */
 import { runQuery } from '../../../clients/core/query.ts';
-import { clusterTasksQuery } from '../../../clients/proxmox/pvesh.ts';
+import { chooseTasksQuery } from '../../../clients/proxmox/tasks.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
 import { isStepOfKind } from '../../../engine/turns/turn-progress.ts';
@@ -73,7 +73,7 @@ export async function rememberStartTasks(vmid: number, context: RunContext): Pro
 
 /** A node that boots tries to start a locked guest too, and fails. */
 async function listStartTasks(guests: GuestIds, context: RunContext): Promise<readonly { readonly vmid: number; readonly upid: string }[]> {
-  const tasks = await runQuery(getLocalShell(context), clusterTasksQuery);
+  const tasks = await runQuery(getLocalShell(context), chooseTasksQuery(context.getClusterState()));
   return tasks.flatMap(({ id, type, upid, outcome = 'OK' }) =>
     guests.some(({ vmid }) => id === `${vmid}`) && /^(qm|vz)start$/.test(type) && /^(OK|WARNINGS)/.test(outcome)
       ? { vmid: Number(id), upid }

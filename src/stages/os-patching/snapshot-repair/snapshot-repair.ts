@@ -2,7 +2,7 @@
 import { runQuery } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
+import { chooseTasksQuery, filterRunningTasks } from '../../../clients/proxmox/tasks.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
@@ -60,7 +60,9 @@ export async function repairSnapshotLeftovers(
   // A node without quorum cannot change a guest's configuration.
   if (context.getClusterState().membership.kind !== 'lone' && !(await runQuery(hostShell, quorumQuery)).quorate)
     return { yes: false, evidence: `${host} has no quorum yet` };
-  const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find((other) => other.id === `${guest.vmid}`);
+  const task = filterRunningTasks(await runQuery(getLocalShell(context), chooseTasksQuery(context.getClusterState()))).find(
+    (other) => other.id === `${guest.vmid}`,
+  );
   if (task !== undefined) return { yes: false, evidence: `another task is running for ${machine} (${task.type} on ${task.node})` };
   const { ownLock, repair } = leftovers;
   const cause = `a snapshot operation on ${host} did not finish`;

@@ -38,7 +38,7 @@ import { readCopyProgress, startCopy } from '../copies/make-copy.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {
-  return (await runQuery(hostShell, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
+  return (await runQuery(hostShell, guestSnapshotsQuery(hostShell.host.name, guest))).filter(isProxrollSnapshot);
 }
 
 export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobTargetAndState['guest'], name: string): RichText {
@@ -102,7 +102,7 @@ export async function planFailedSnapshotCleanUp(
   if (guest === undefined || getStepKindWithoutStage(kind) !== 'snapshot' || context.state().steps.get(id)?.status !== 'in-flight')
     return undefined;
   const { hostShell } = getShellOnNodeHostingGuest(step, context);
-  const names = await tryQuery(hostShell, guestSnapshotsQuery(guest));
+  const names = await tryQuery(hostShell, guestSnapshotsQuery(hostShell.host.name, guest));
   if (names.known && !names.value.includes(getTurnSnapshotName(step, context))) return undefined;
   const drop = createMachineStep(
     getStepStageName(step),

@@ -85,7 +85,10 @@ async function readVolumeChainRequirements(
   if (row === undefined || (chain === undefined && row.plugin !== 'zfs')) return [];
   const neededBytes = chain?.wipesRemovedVolumes === true ? getSnapshotAllocationBytes(row, volumes) : 0;
   return [
-    mapQueryResult(await tryQuery(hostShell, guestSnapshotsQuery(guest)), (snapshots) => ({ kind: 'newest', snapshots })),
+    mapQueryResult(await tryQuery(hostShell, guestSnapshotsQuery(hostShell.host.name, guest)), (snapshots) => ({
+      kind: 'newest',
+      snapshots,
+    })),
     knownValue({ kind: 'free-space', neededBytes, freeBytes: row.capacity?.freeBytes ?? 0 }),
   ];
 }

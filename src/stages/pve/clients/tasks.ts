@@ -6,7 +6,8 @@ import {
   commandTimeoutsMs,
   type HostShell,
 } from '../../../clients/core/command.ts';
-import { pveshGetCommand, clusterTasksQuery, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
+import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
+import { clusterTasksQuery, filterRunningTasks, nodeTasksQuery, type ClusterTask } from '../../../clients/proxmox/tasks.ts';
 import {
   isFileNotFound,
   matchOutputOrThrow,
@@ -15,7 +16,6 @@ import {
   textQuery,
   createUnparsableOutputError,
   nonEmptyLines,
-  type CommandOutputOrigin,
   type Query,
 } from '../../../clients/core/query.ts';
 import type { GuestPowerTask, TaskFacts } from '../../../model/cluster/task.ts';
@@ -80,33 +80,11 @@ async function readTaskVersion(local: HostShell): Promise<string | undefined> {
   }
 }
 
-/**
- * Reads the running tasks of one node. The node updates this file before it notifies the cluster. Every boot records at least one task
- * there, so an empty file is an error. Source: read_active_workers and write_active_workers in PVE::INotify, and PVE::UPID.
- *
- * @throws CommandFailedError, UnparsableOutputError
- */
-export const activeTasksQuery: Query<readonly TaskFacts[]> = textQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'cat', '/var/log/pve/tasks/active'),
-  (text, source) => {
-    const lines = nonEmptyLines(text);
-    if (lines.length === 0) throw createUnparsableOutputError(source, 'a task', text);
-    return lines.flatMap((line) => parseActiveTask(line, source));
-  },
-);
-
-/**
- * Parses one line of a node's list of active tasks. A running task is listed as `UPID 0`. A finished task is listed with its end time in
- * hexadecimal seconds and its outcome, as in `UPID 1 6B016B43 OK`.
- */
-function parseActiveTask(line: string, source: CommandOutputOrigin): readonly TaskFacts[] {
-  const [, upid = '', ended] = /^(UPID:\S+) [01]( [0-9A-Fa-f]{8}( .*)?)?$/.exec(line) ?? [];
-  const [, node, startedAt, type, id = '', user] =
-    /^UPID:([^:]+):[0-9A-F]+:[0-9A-F]+:([0-9A-F]{8}):([^:]+):([^:]*):([^:]+):$/i.exec(upid) ?? [];
-  if (node === undefined || startedAt === undefined || type === undefined || user === undefined)
-    throw createUnparsableOutputError(source, 'a task', line);
-  return ended === undefined ? [{ upid, node, type, id, user, startedAtS: Number.parseInt(startedAt, 16) }] : [];
-}
+/** Reads the running tasks of one node, without its console sessions. */
+export const activeTasksQuery: Query<readonly TaskFacts[]> = {
+  ...nodeTasksQuery,
+  parse: (result, host) => filterRunningTasks(nodeTasksQuery.parse(result, host)),
+};
 
 const powerTaskLine = /^UPID:(?:[^:]*:){3}([0-9A-F]{8}):(?:qm|vz)(start|stop|shutdown):(\d{1,10}):/i;
 

@@ -8,7 +8,7 @@ import { readCephFacts } from '../clients/ceph/facts.ts';
 import { clusterLockHolderQuery } from '../../../clients/proxmox/cluster/cluster-lock.ts';
 import { readClusterTasks } from '../clients/tasks.ts';
 import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';
-import { isNonConsoleTask, filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
+import { filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/tasks.ts';
 import { nameServersQuery } from '../../../clients/linux/service-check.ts';
 import type { HostQueryResult } from '../../../model/cluster/node.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
@@ -198,7 +198,7 @@ async function collectRunningTasks(
 ): Promise<ClusterState['tasks']> {
   const reported = nodes.map(getReportedTasks).filter((tasks) => tasks !== undefined);
   if (reported.length === nodes.length) {
-    const tasks = reported.flat().filter(isNonConsoleTask);
+    const tasks = reported.flat();
     return knownValue(tasks.sort((a, b) => a.startedAtS - b.startedAtS || (a.upid < b.upid ? -1 : 1)));
   }
   return mapQueryResult(broadcast ?? (await tryRead(() => readClusterTasks(local))), filterRunningTasks);

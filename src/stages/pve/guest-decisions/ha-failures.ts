@@ -1,6 +1,6 @@
 /** Detects HA moves that will never succeed. The HA manager retries failed moves forever, so the cluster's task list has to show that. */
 import { classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
-import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
+import type { ClusterTask } from '../../../clients/proxmox/tasks.ts';
 import {
   formatClearHaErrorHint,
   formatGuestTitle,

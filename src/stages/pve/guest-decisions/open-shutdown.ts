@@ -1,5 +1,5 @@
 /** Decides whether a guest that was asked to shut down may still stop, and who must stay stopped meanwhile. */
-import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
+import type { ClusterTask } from '../../../clients/proxmox/tasks.ts';
 import { guestToMachineIdentity, listStoragesProvidedByMachine, needsMachineForStorage } from '../../../gates/disruption/dependencies.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';

@@ -1,6 +1,6 @@
 /** Defines everything that a decision about guests may depend on. */
 import type { GuestCommandFailureKind, GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { type ClusterTask, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
+import { type ClusterTask, filterRunningTasks } from '../../../clients/proxmox/tasks.ts';
 import { listActiveGuestMoves, listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
 import type { ControlRequest } from '../../../engine/requests/control-requests.ts';
 import type { Obstacle } from '../../../engine/disruptions/obstacles.ts';

@@ -13,7 +13,7 @@ import {
   type GuestStatusOnNode,
 } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { haResourcesQuery } from '../../../clients/proxmox/ha-manager.ts';
-import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
+import type { ClusterTask } from '../../../clients/proxmox/tasks.ts';
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
 import { getHostShell, getLocalShell } from '../../../engine/context/run-context.ts';
 import { areGuestsDownForNode, findAlertObstacle } from '../../../engine/disruptions/alert-gate.ts';

@@ -79,7 +79,7 @@ test('replays a node that does not answer', async () => {
 });
 
 test('replays an unknown version of Proxmox VE', async () => {
-  const { error } = await bundleAndReplay(await openMarkedCluster([alterOutput(['', 'pveversion', () => 'Proxmox VE 10\n'])]));
+  const { error } = await bundleAndReplay(await openMarkedCluster([alterOutput(['', 'n pve-manager', () => 'Proxmox VE 10\n'])]));
   assert.match(error?.message ?? '', /cannot parse .*found Proxmox VE 10/);
 });
 

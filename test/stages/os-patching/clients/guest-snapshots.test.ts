@@ -1,25 +1,39 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
+import { assertProperty } from '../../../support/property.ts';
 import { isProxrollSnapshot, getRunSnapshotName, guestSnapshotsQuery } from '../../../../src/stages/os-patching/clients/guest-snapshots.ts';
 import { readRecording } from '../../../support/recorded.ts';
 import { assertUnparsable, parsed } from '../../../clients/command-results.ts';
 
-const query = guestSnapshotsQuery({ kind: 'qemu', vmid: 105 });
+const query = guestSnapshotsQuery('pve1', { kind: 'lxc', vmid: 200 });
 
-for (const [name, snapshots] of [
-  ['one', ['before']],
-  ['two', ['before', 'after']],
-  // The entry `current` is listed below the snapshot that was rolled back to.
-  ['after-rollback', ['before', 'after']],
-] as const)
-  test(`reads all snapshots and skips the entry for the current state: ${name}`, () => {
-    assert.deepEqual(parsed(query, readRecording('pve-9.2-guests', `qm-listsnapshot-${name}`).stdout), snapshots);
-  });
+test('lists the snapshots of a configuration file in the order of `pct listsnapshot`', () => {
+  const printed = [...readRecording('pve-9.3', 'pct-listsnapshot-tree').stdout.matchAll(/`-> (?!current )(\S+)/g)].map(([, name]) => name);
+  assert.equal(printed.length, 5);
+  assert.deepEqual(parsed(query, readRecording('pve-9.3', 'cat-guest-config-tree').stdout), printed);
+});
 
-test('does not treat empty output as an empty snapshot list', () => {
+test("a VM's pending changes and special sections are no snapshots", () => {
+  const text = 'cores: 1\n\n[PENDING]\ncores: 2\n\n[special:cloudinit]\nname: a\n\n[before]\nsnaptime: 5\n';
+  assert.deepEqual(parsed(guestSnapshotsQuery('pve1', { kind: 'qemu', vmid: 105 }), text), ['before']);
+});
+
+test('lists each snapshot once, whatever its parent is', () => {
+  assertProperty(
+    fc.property(fc.array(fc.tuple(fc.nat(9), fc.nat(3)), { maxLength: 8 }), (rows) => {
+      const sections = rows.map(([parent, time], index) => `\n[s${index}]\nparent: s${parent}\nsnaptime: ${time}\n`);
+      assert.deepEqual(
+        [...parsed(query, `cores: 1\n${sections.join('')}`)].sort(),
+        rows.map((_, index) => `s${index}`),
+      );
+    }),
+  );
+});
+
+test('does not treat an empty file as an empty snapshot list', () => {
   const command = query.command.argv.join(' ');
-  assertUnparsable(() => parsed(query, ''), { command, field: /as it is now/ });
-  assertUnparsable(() => parsed(query, 'hello\n'), { command, field: /a snapshot/ });
+  for (const text of ['', 'hello\n']) assertUnparsable(() => parsed(query, text), { command, field: /configuration/ });
 });
 
 test('recognizes only the snapshots that a run took', () => {

@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import {
-  restoredArchiveQuery,
-  snapshotTasksQuery,
-  snapshotTreeQuery,
-} from '../../../../src/stages/os-patching/clients/snapshot-history.ts';
+import { snapshotTreeQuery } from '../../../../src/stages/os-patching/clients/guest-snapshots.ts';
+import { restoredArchiveQuery, snapshotTasksQuery } from '../../../../src/stages/os-patching/clients/snapshot-history.ts';
 import { parsed } from '../../../clients/command-results.ts';
 import { assertProperty } from '../../../support/property.ts';
 

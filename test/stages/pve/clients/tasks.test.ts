@@ -13,7 +13,7 @@ import { threeNodeWorld } from '../../../../sim/world/presets.ts';
 import { readRecordings, readRecording, toCommandResult } from '../../../support/recorded.ts';
 import { createTestWorld } from '../../../sim/test-world.ts';
 import { parsed, assertUnparsable } from '../../../clients/command-results.ts';
-import { clusterTasksQuery, filterRunningTasks } from '../../../../src/clients/proxmox/pvesh.ts';
+import { clusterTasksQuery, filterRunningTasks } from '../../../../src/clients/proxmox/tasks.ts';
 import { findFailureCauseInLog } from '../../../../src/clients/core/failure-cause.ts';
 import { classifyGuestCommandFailure, type GuestCommandFailureKind } from '../../../../src/clients/proxmox/guests/qm-pct.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClusterTask } from '../../../../src/clients/proxmox/pvesh.ts';
+import type { ClusterTask } from '../../../../src/clients/proxmox/tasks.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import {
   describeFailedHaMove,

@@ -72,7 +72,7 @@ for (const [what, events, expected] of turns)
     const site = (await BackupSite.create({ events })).scheduleJob(14);
     assert.deepEqual(
       [await site.clock.drive(yieldTurnToBackupJobs('pve1', site.context)), site.elapsedMinutes],
-      [expected, expected ? 30 : 0],
+      [expected, expected ? 15 : 0],
     );
   });
 
@@ -83,7 +83,7 @@ const reboots: readonly (readonly [string, BackupSiteOptions, (site: BackupSite)
   [
     'for a rollback warns of unreadable jobs',
     rollback,
-    (site) => (site.answers['/cluster/backup'] = 1),
+    (site) => (site.answers['jobs.cfg'] = 1),
     false,
     /may skip a backup job, as the jobs cannot be read/,
   ],
@@ -104,7 +104,10 @@ for (const [what, yieldTo] of [
   const options = { config: { deadlines: { drain: 5 } }, events: [planned] };
   test(`${what} is postponed for a job that it cannot wait for`, async () => {
     const site = (await BackupSite.create(options)).scheduleJob(9);
-    await assert.rejects(site.clock.drive(yieldTo('pve1', site.context)), /"daily".*proxroll resume --now --accept pve1\/backup-jobs$/);
+    await assert.rejects(
+      site.clock.drive(yieldTo('pve1', site.context)),
+      /"04:09:00 UTC".*proxroll resume --now --accept pve1\/backup-jobs$/,
+    );
   });
 
   test(`${what} goes ahead of a job if a person has accepted that`, async () => {

@@ -4,7 +4,7 @@
  */
 import { backupServerTasksQuery, pbsScheduledJobsQueries } from '../../../../clients/proxmox/backup-server.ts';
 import { globalIpAddressesQuery } from '../../../../clients/linux/os-facts.ts';
-import { backupJobsQuery } from '../../../../clients/proxmox/pvesh.ts';
+import { backupJobsQuery } from '../../../../clients/proxmox/cluster/backup-jobs.ts';
 import { runQueries, tryQuery } from '../../../../clients/core/query.ts';
 import { getLocalShell, type RunContext } from '../../../../engine/context/run-context.ts';
 import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../../gates/disruption/dependencies.ts';

@@ -259,7 +259,6 @@ async function observeFacts(
         : mapQueryResult(results.hold, (files) => findActiveHold(files, config.plannedStartMs ?? clock.now())),
     versions: mapQueryResult(installed, pickVersionsComparedBetweenNodes),
     ...(installed.known ? { hasCephServerPackages: installed.value['ceph-base'] !== undefined } : {}),
-    // The Proxmox VE version is taken from the pve-manager package, because asking dpkg is a second faster than running `pveversion`.
     pveVersion: getPveVersion(installed),
     clockOffsetMs: offset,
   };

@@ -1,7 +1,7 @@
 /** Decides when guests that fail to return show that their node is broken. They are the first load on its new software. */
 import { listMovesOfGuest, type RunState } from '../../../../engine/journal/run-state.ts';
 import { didCommandFailBeforeTouchingGuest } from '../../../../clients/proxmox/guests/qm-pct.ts';
-import type { ClusterTask } from '../../../../clients/proxmox/pvesh.ts';
+import type { ClusterTask } from '../../../../clients/proxmox/tasks.ts';
 import { getNodeOrThrow } from '../../../../model/cluster/cluster-state.ts';
 import {
   formatGuestTitle,

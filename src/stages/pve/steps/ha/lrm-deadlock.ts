@@ -7,7 +7,6 @@
  */
 import { runQuery } from '../../../../clients/core/query.ts';
 import { readHaState, requestHaServiceStateChange } from '../../../../clients/proxmox/ha-manager.ts';
-import { isNonConsoleTask } from '../../../../clients/proxmox/pvesh.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../../engine/context/run-context.ts';
 import type { NodeStepHandlers } from '../../../../engine/context/step-handler.ts';
 import { catchTransientError, UnreadableStateError } from '../../../../engine/errors/transient-errors.ts';
@@ -51,7 +50,7 @@ async function cancelStalledMoves(node: string, context: RunContext): Promise<vo
   const last = perRun.stalledHaMoves?.node === node ? perRun.stalledHaMoves : undefined;
   if (last !== undefined && readAtMs - last.readAtMs < checkIntervalMs) return;
   const moves = listMovesAwaitedByLrm(node, await readHaManagerFacts(getLocalShell(context), runtime.ports.clock.now()));
-  const tasks = moves.length === 0 ? [] : (await runQuery(getHostShell(context, node), activeTasksQuery)).filter(isNonConsoleTask);
+  const tasks = moves.length === 0 ? [] : await runQuery(getHostShell(context, node), activeTasksQuery);
   const sinceMsBySid = new Map<string, number>();
   perRun.stalledHaMoves = { node, readAtMs, sinceMsBySid };
   for (const service of moves.filter(({ sid }) => !hasTaskForService(sid, tasks))) {

@@ -12,7 +12,6 @@ import {
 } from '../../../../clients/linux/host.ts';
 import { kernelPinsQuery, runningKernelQuery } from '../../../../clients/linux/kernel/kernel.ts';
 import { vmProcessesQuery } from '../../../../clients/linux/processes.ts';
-import { isNonConsoleTask } from '../../../../clients/proxmox/pvesh.ts';
 import { runQuery, runQueries } from '../../../../clients/core/query.ts';
 import { runningProgramsQuery } from '../../clients/boot/soft-reboot.ts';
 import { quorumQuery } from '../../../../clients/proxmox/cluster/quorum.ts';
@@ -330,7 +329,7 @@ async function readPreRebootState(node: string, context: RunContext): Promise<Pr
   ]);
   if (!stopping.known || !bootId.known || !processes.known)
     throw new UnreadableStateError(getFirstFailureReason([stopping, bootId, processes]));
-  const isQuiet = tasks.known && !tasks.value.some(isNonConsoleTask) && !areOthersMigrating;
+  const isQuiet = tasks.known && tasks.value.length === 0 && !areOthersMigrating;
   const atMs = context.runtime.ports.clock.elapsed();
   return { atMs, bootId: bootId.value, stopping: stopping.value, processes: processes.value, hold, isQuiet };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClusterTask } from '../../../../../src/clients/proxmox/pvesh.ts';
+import type { ClusterTask } from '../../../../../src/clients/proxmox/tasks.ts';
 import type { GuestFacts } from '../../../../../src/model/guests/guest.ts';
 import { listDrainObstacles } from '../../../../../src/stages/pve/guest-decisions/drain/drain-obstacles.ts';
 import { buildDrainSituation, drainStep, on, task, underHa } from './drain-table.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestStatusOnNode } from '../../../../../src/clients/proxmox/guests/qm-pct.ts';
-import type { ClusterTask } from '../../../../../src/clients/proxmox/pvesh.ts';
+import type { ClusterTask } from '../../../../../src/clients/proxmox/tasks.ts';
 import type { ClusterState, HaNodeFacts, HaServiceFacts } from '../../../../../src/model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../../../../../src/model/cluster/node.ts';
 import { getHaServiceId, type GuestFacts, type GuestIdentity, type GuestStatus } from '../../../../../src/model/guests/guest.ts';
