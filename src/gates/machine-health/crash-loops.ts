@@ -70,10 +70,23 @@ function countCrashes({ countedRestarts, seenOutages }: CrashHistory): number {
   return Math.max(countedRestarts, seenOutages);
 }
 
-function isSteady(history: CrashHistory, atMs: number): boolean {
+function getSteadyAtMs(history: CrashHistory): number {
   const { last, upSinceMs } = history;
-  if (last.ageMs === undefined && countCrashes(history) === 0) return true;
-  return atMs - upSinceMs >= (Math.max(last.restarts, countCrashes(history)) >= 2 ? steadyAfterCrashesMs : steadyAfterMs);
+  if (last.ageMs === undefined && countCrashes(history) === 0) return Number.NEGATIVE_INFINITY;
+  return upSinceMs + (Math.max(last.restarts, countCrashes(history)) >= 2 ? steadyAfterCrashesMs : steadyAfterMs);
+}
+
+function isSteady(history: CrashHistory, atMs: number): boolean {
+  return atMs >= getSteadyAtMs(history);
+}
+
+/** Returns how much longer everything that is up must stay up. */
+export function getTimeUntilSteadyMs(histories: CrashHistories, atMs: number): number {
+  return [...histories.values()].reduce((most, history) => Math.max(most, history.last.isUp ? getSteadyAtMs(history) - atMs : 0), 0);
+}
+
+export function hasSeenCrash(histories: CrashHistories): boolean {
+  return [...histories.values()].some((history) => countCrashes(history) > 0);
 }
 
 function listLabels(histories: CrashHistories, matches: (history: CrashHistory) => boolean): readonly string[] {

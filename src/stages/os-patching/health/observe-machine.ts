@@ -32,6 +32,8 @@ export interface MachineObservation extends LookupResult {
   /** A list that could not be read is missing. */
   readonly lists: MachineHealthBaseline;
   readonly workloads: WorkloadReading;
+  /** Changes when another process takes over a TCP port. It is missing if the process of one is unknown. */
+  readonly portOwners?: string;
 }
 
 const healthQueries = {
@@ -115,7 +117,15 @@ export async function observeMachine(hostShell: HostShell, baseline: MachineHeal
     (one) => isRunning(one) || (one.state === 'completed' && (one.isStatic !== true || startedByHand.includes(one))),
   );
   const workloads = await readWorkloads(hostShell, results, expected);
-  return { lists: { ...toLists(results), ...(await observeWorkers(hostShell, baseline)) }, workloads, ...omitUndefined({ resolves }) };
+  const lists = { ...toLists(results), ...(await observeWorkers(hostShell, baseline)) };
+  return { lists, workloads, ...omitUndefined({ resolves, portOwners: identifyPortOwners(results) }) };
+}
+
+/** A server's workers come and go, so its oldest process stands for it. */
+function identifyPortOwners(results: HealthResults): string | undefined {
+  const listeners = valueOrDefault(chooseListeners(results), undefined)?.filter(isFixed);
+  const owners = listeners?.map(({ pids = [] }) => Math.min(...pids));
+  return owners?.every(Number.isFinite) === true ? owners.sort().join() : undefined;
 }
 
 /** A machine that has neither systemd nor OpenRC is never known to be starting. */

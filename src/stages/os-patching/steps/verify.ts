@@ -1,5 +1,4 @@
 /** Records what is running on a machine before anything changes, and verifies afterwards that it is all running again. */
-import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { assessMachineDowntime } from '../../../gates/disruption/disruption.ts';
 import type { PoolFault } from '../../../gates/storage/pool-fault.ts';
@@ -9,7 +8,7 @@ import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
-import { isTransientError, UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { getMachinePatchSteps } from '../../../engine/turns/turn-steps.ts';
 import { getConfiguredServiceChecks, readAlternativeDnsServers, isDnsServer } from '../health/service-probes.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
@@ -20,6 +19,8 @@ import { warnOfEarlierDamage } from '../health/earlier-damage.ts';
 import { observeStartup } from '../health/observe-machine.ts';
 import { isLongWait, stableForMs } from '../verdict/startup-grace-period.ts';
 import { advanceVerdict, maxOvertimeMs, type HealthVerdict } from '../verdict/verdict.ts';
+import { getWatchPollMs } from '../verdict/poll-interval.ts';
+import { guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
 import { addWorseReplies, askAgainAfterMs, isReadyForQuestions } from '../verdict/reply-verdict.ts';
 import { readWorseReplies } from '../health/server-replies.ts';
 import { readGuestPoolFault, readPoolFaultOfStep } from '../storage/host-fault.ts';
@@ -55,14 +56,12 @@ export function createHealthComparisonStepHandlers(
 /**
  * Returns the guest's Proxmox lock, such as `backup`, if it has one.
  *
- * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
 async function readGuestLock(step: MachineStep, context: RunContext): Promise<string | undefined> {
   if (step.guest === undefined) return undefined;
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
-  const status = await runQuery(hostShell, guestStatusQuery(guest));
-  if (status.kind === 'not-here') throw new UnreadableStateError(`${step.machine} is migrating to another node`);
-  return status.lock;
+  return (await runQuery(hostShell, guestSnapshotStateQuery(hostShell.host.name, guest))).lock;
 }
 
 const createBaselineBeforeHooksHandler = (extra: StageSpecificHealthChecks): MachineStepHandler => ({
@@ -254,6 +253,7 @@ async function probeHealth(
     await beginSecondPass(step, context);
     return { yes: false, evidence: 'checking what its hooks had stopped', alsoMs: progress.uncountedMs + verdictMarginMs };
   }
+  if (verdict.evidence.length === 0) progress.portOwners.add(observation.portOwners);
   const evidence = verdict.evidence.join('; ') || 'all services are back; checking that they stay up';
   const alsoMs = progress.uncountedMs + verdictMarginMs;
   switch (verdict.result) {
@@ -261,10 +261,16 @@ async function probeHealth(
       return { yes: false, evidence: `it is still starting: ${evidence}`, alsoMs };
     case 'watching':
       if (isLongWait(verdict.settling, atMs)) return { yes: false, evidence, alsoMs, afterMs: longWaitPollMs };
-      return { yes: false, evidence, alsoMs, ...(worse.length === 0 ? {} : { afterMs: askAgainAfterMs }) };
+      if (worse.length > 0) return { yes: false, evidence, alsoMs, afterMs: askAgainAfterMs };
+      return {
+        yes: false,
+        evidence,
+        alsoMs,
+        ...(verdict.evidence.length === 0 ? { afterMs: getWatchPollMs(verdict, progress.portOwners, atMs) } : {}),
+      };
     case 'up':
       admitNextRestart(step, context);
-      return { yes: false, evidence, alsoMs, afterMs: watchPollMs };
+      return { yes: false, evidence, alsoMs, afterMs: getWatchPollMs(verdict, progress.portOwners, atMs) };
     case 'doubtful':
       await warnOfNotAutostarted(step, comparison.notAutostarted, context);
       return (await restartVerificationAfterLock(step, context)) ?? onDifference(step, verdict, context);
@@ -289,8 +295,6 @@ async function mountSharesAndVerifyAgain(step: MachineStep, shares: readonly str
   return { yes: false, evidence: `it started without ${formatShortList(shares)}`, alsoMs: progress.uncountedMs + verdictMarginMs };
 }
 
-/** Restart counts show what has happened between two polls, so a machine that is up needs fewer of them. */
-const watchPollMs = 5000;
 const longWaitPollMs = 15_000;
 
 /** A backup or file server is back in service only after later steps, so only an ordinary guest admits the next restart early. */

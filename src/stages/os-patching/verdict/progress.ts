@@ -15,6 +15,8 @@ interface VerificationProgress {
   hasTriedMounts?: true;
   /** When the machine's servers were first asked, counted from the beginning of the verification. */
   firstAskedAtMs?: number;
+  /** The `portOwners` that were seen while nothing was missing. */
+  readonly portOwners: Set<string | undefined>;
   /** The last damage that was seen. It is missing until the machine has answered. */
   regressions?: readonly string[];
 }
@@ -29,7 +31,12 @@ export function getVerificationProgress(step: MachineStep, context: RunContext):
   const all = (context.perRun.verifications ??= new Map<string, VerificationProgress>());
   // The verification after a rollback has the same id, but a later start.
   const key = `${step.id} ${getStepStartMs(step, context)}`;
-  const progress = all.get(key) ?? { beganMs: context.runtime.ports.clock.elapsed(), uncountedMs: 0, verdict: undefined };
+  const progress = all.get(key) ?? {
+    beganMs: context.runtime.ports.clock.elapsed(),
+    uncountedMs: 0,
+    verdict: undefined,
+    portOwners: new Set(),
+  };
   all.set(key, progress);
   return progress;
 }
