@@ -23,7 +23,9 @@ test('a night on a server with a backup job needs no pvesh, and pct only for sna
   await waitUntil(4);
   new SimSystemd(program, undefined, hooks).enableTimers();
   await waitUntil(7);
-  const lines = calls.flatMap(({ own, host, commands }) => (own && host === 'pve1' ? commands.map(({ argv }) => argv.join(' ')) : []));
+  // The small Perl script that reads a running guest's state names `pct status` only as its fallback.
+  const local = calls.flatMap(({ host, commands }) => (host === 'pve1' ? commands : [])).filter(({ argv }) => argv[0] !== 'perl');
+  const lines = local.map(({ argv }) => argv.join(' '));
   assert.deepEqual(
     lines.flatMap((line) => line.match(/(?<=^|\s)(pct|qm|pvesh|pvesm|pveversion|vzdump)( [a-z]+|$)/g) ?? []),
     ['pct snapshot', 'pct shutdown', 'pct start', 'pct delsnapshot'],
