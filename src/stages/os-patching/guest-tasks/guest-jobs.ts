@@ -16,7 +16,10 @@ import type { MachineDependency } from '../../../gates/disruption/disruption.ts'
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { NamedGuest } from '../../pve/guest-decisions/situation.ts';
 import { hasStartedSince } from '../../pve/guest-decisions/open-shutdown.ts';
-import { evaluate, readGuestUptimeS } from '../../pve/migration/observe.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
+import { guestStateQuery } from '../../pve/clients/guest-state.ts';
+import { evaluate } from '../../pve/migration/observe.ts';
 import { beginRound, createSession } from '../../pve/migration/session.ts';
 import { retryAfterLockRefusal } from './guest-lock.ts';
 
@@ -112,6 +115,10 @@ export async function removeFinishedGuestJob({ hostShell, unit, job }: GuestJobT
   if (job.kind === 'succeeded' || job.kind === 'failed') await removeSystemdJob(hostShell, unit, job.kind);
 }
 
+/** @throws UnreadableStateError while the guest is migrating. */
 export async function isGuestStopped(hostShell: HostShell, guest: GuestRef): Promise<boolean> {
-  return (await readGuestUptimeS(hostShell, guest)) === undefined;
+  const state = await runQuery(hostShell, guestStateQuery(guest));
+  if (state.kind === 'not-here')
+    throw new UnreadableStateError(`${guest.kind === 'qemu' ? 'vm' : 'ct'} ${guest.vmid} is migrating to another node`);
+  return state.status.kind === 'stopped';
 }
