@@ -16,7 +16,7 @@ config:
   guests: { policy: { 104: shutdown, 105: shutdown } }
   machines: { nas: { kind: omv, host: 192.0.2.5 } }
 do:
-  - when: +63s after machines/nas/quiet started
+  - when: +61s after machines/nas/quiet started
     person: pauses
   - when: +10m after run paused
     person: resumes
