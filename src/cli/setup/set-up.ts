@@ -17,6 +17,13 @@ import { findOwnedLines } from './owned-lines.ts';
 import { printExplanation, printParagraphs } from './prompts.ts';
 import { describeSite } from './setup-text.ts';
 import { writeAnswers } from './write-answers.ts';
+import { getGuestSettings } from '../../config/machine-settings.ts';
+import type { Config } from '../../config/schema.ts';
+import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { isSelected } from '../config-suggest/guest-groups.ts';
+import type { SiteSurvey } from '../config-suggest/site-survey.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 
 export async function setUp(session: CliSession, flags: SetupFlags): Promise<void> {
   const actions = await session.connect();
@@ -25,6 +32,7 @@ export async function setUp(session: CliSession, flags: SetupFlags): Promise<voi
   printParagraphs(session, [describeSite(survey), ...describeUnreadFacts(survey.site.cluster)]);
   const draft = beginDraft(survey, findOwnedLines(survey, await actions.readSetupRecord()));
   const outcome = await askQuestions(session, actions, draft, flags);
+  if (outcome.answers.guests === 'no') assertNoGuestGainsUpdates(survey, outcome.draft.survey.site.config);
   await withoutUnscheduledStart(timer, hasSchedule(outcome.draft.survey.site.config), () => writeAnswers(session, actions, outcome));
   const config = await session.config();
   // The timer comes before anything that can fail or be interrupted, because the answers are in the file by now.
@@ -45,6 +53,21 @@ export async function setUp(session: CliSession, flags: SetupFlags): Promise<voi
     overruled.map(({ text }) => text),
   );
   if (!isTestSent || overruled.some(({ option }) => flags[option] !== undefined)) session.exit = Exit.usage;
+}
+
+/** A "no" removes setup's `upgrade: none`, which may be all that keeps a guest with an entry of the owner's from being patched. */
+function assertNoGuestGainsUpdates({ profiles, site }: SiteSurvey, config: Config): void {
+  const isPatched = (guest: GuestFacts, under: Config): boolean =>
+    isSelected(guest, under) && getGuestSettings(under, guest).upgrade !== 'none';
+  const titles = profiles.flatMap(({ guest }) =>
+    isPatched(guest, config) && !isPatched(guest, site.config) ? formatGuestTitle(guest) : [],
+  );
+  if (titles.length > 0)
+    throw new CommandRefusedError(
+      `nothing was changed: this answer would begin to patch ${formatShortList(titles)}`,
+      'your own entries under guests.patch select them, and only the answer only-tell keeps them from being patched',
+      'delete those entries or add upgrade: none to them, then repeat the command',
+    );
 }
 
 /** Without a schedule, the timer would patch and reboot the nodes at its packaged time, so it is off before the last schedule goes. */

@@ -214,3 +214,12 @@ test('"problems only" follows the messages to another target, until it is revers
   await site.setUp(undefined, '--notify', 'all');
   assert.doesNotMatch(site.program.config, /receivers/);
 });
+
+test('a no after only-tell is refused if it would begin to patch a guest that the owner names', async () => {
+  const site = await SetupSite.create([container('web'), container('nas')], '');
+  assert.equal((await site.setUp(undefined, '--guests', 'only-tell', '--nodes', 'schedule', '--messages', 'root')).exit, 0);
+  const config = (site.program.config += 'guests.patch.nas: { reboot: never }\n');
+  const { exit, text } = await site.setUp(undefined, '--guests', 'no');
+  assert.deepEqual([exit, site.program.config], [2, config]);
+  assert.match(text, /would begin to patch ct \d+ \(nas\)/);
+});
