@@ -17,6 +17,7 @@ import { holdFilesQuery } from '../../clients/linux/host.ts';
 import { nodeHoldPath } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { suggestGuestAccessFix } from '../../stages/os-patching/inspection/guest-access-advice.ts';
+import { startsIfStopped } from '../../stages/os-patching/machine/start-obstacles.ts';
 
 export interface HoldMachine extends HostShell {
   /** The hold files that runs look for on this machine. */
@@ -55,7 +56,9 @@ async function enterGuest(guest: GuestFacts, cluster: ClusterState, { config, po
     throw new CommandRefusedError(
       `nothing was changed: ${formatGuestTitle(guest)} is not running`,
       "a guest's hold is a file inside it",
-      'repeat the command once it runs; until then, runs skip it anyway',
+      startsIfStopped(guest, config)
+        ? 'runs start it for its updates; to prevent that, set start_if_stopped: false in its entry under guests.patch'
+        : 'repeat the command once it runs; until then, runs skip it anyway',
     );
   const hostShell = { shell: ports.shell, host: getGuestCommandTarget(guest, cluster, config) };
   await assertGuestAnswers(guest, hostShell);

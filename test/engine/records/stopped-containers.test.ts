@@ -70,6 +70,18 @@ test('a container that its owner has started is patched like any other, and keep
   assert.deepEqual([site.program.world.guest(110).up, site.program.world.guest(110).inside?.apt.pending], [true, []]);
 });
 
+test('a refused hold says that runs start the container', async () => {
+  assert.match(
+    await type(await NightlySite.create(guests, config), 'hold game'),
+    /runs start it for its updates; .* start_if_stopped: false/,
+  );
+});
+
+test('the plan skips a container that a backup has left locked', async () => {
+  const site = await NightlySite.create({ 110: { ...guests[110], lock: 'backup' } }, config);
+  assert.match(await type(site, 'plan'), /not planned ct 110 \(game\) it is stopped and locked \(backup\)/);
+});
+
 for (const key of ['all', 'type:ct', 'pool:lab'])
   test(`refuses start_if_stopped below ${key}`, () => {
     const result = parseConfigText(`guests: { patch: { ${key}: { start_if_stopped: yes } } }`, 'config.yaml');

@@ -86,7 +86,13 @@ const powerOffHandler = defineGuestJobStep(
   },
 );
 
-export const powerSteps = { 'power-on': withGuestLock(powerOnHandler), 'power-off': withGuestLock(powerOffHandler) } as const;
+/** The next run can start the container just as well, so a long backup must not hold up this one. */
+const maxLockWaitMs = 10 * 60_000;
+
+export const powerSteps = {
+  'power-on': withGuestLock(powerOnHandler, () => maxLockWaitMs),
+  'power-off': withGuestLock(powerOffHandler),
+} as const;
 
 const reasons = { 'power-on': 'it is stopped, and has start_if_stopped', 'power-off': 'it was stopped before the run' } as const;
 

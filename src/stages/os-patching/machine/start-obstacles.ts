@@ -18,7 +18,7 @@ export function startsIfStopped(guest: GuestFacts, config: Pick<Config, 'guests'
   return guest.kind === 'lxc' && !guest.template && resolveGuestPatchSettings(config, guest).start_if_stopped === true;
 }
 
-/** @param moment - A plan sends nothing to the container's addresses, and expects a backup to be over in time. */
+/** @param moment - A plan sends nothing to the container's addresses. */
 export async function readStartObstacle(
   guest: GuestFacts,
   cluster: ClusterState,
@@ -26,7 +26,12 @@ export async function readStartObstacle(
   moment: 'plan' | 'start',
 ): Promise<SkipReason | undefined> {
   // For such a guest, `pct start` would change the requested HA state to `started`.
-  if (guest.ha !== undefined) return { why: 'it is stopped, and only HA may start it', remedy: 'start the guest', isExpected: true };
+  if (guest.ha !== undefined)
+    return {
+      blocker: 'state',
+      why: 'it is stopped, and only HA may start it',
+      remedy: 'start the guest, or set start_if_stopped: false for it',
+    };
   const local = { shell: ports.shell, host: { name: cluster.ownNode, own: true } };
   const configs = valueOrDefault(await tryQuery(local, guestConfigsQuery), new Map<number, GuestConfigFile>());
   const own = configs.get(guest.vmid);
@@ -34,7 +39,7 @@ export async function readStartObstacle(
     return { blocker: 'unreadable', why: 'it is stopped, and its configuration cannot be read', remedy: cmd`proxroll check` };
   const { lock } = own.marks;
   // Proxmox VE itself starts a container despite the lock of `pct mount`.
-  if (lock !== undefined && (lock !== 'backup' || moment === 'start'))
+  if (lock !== undefined)
     return {
       blocker: 'state',
       why: `it is stopped and locked (${lock})`,
