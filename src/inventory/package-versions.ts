@@ -8,36 +8,32 @@ import type { PackageChange } from '../model/packages/package-set.ts';
 import type { MachineVersions, PackageVersionsByMachine } from '../model/rejected-versions/rejection-request.ts';
 import { getKernelSeriesPackage, matchesPackageName } from '../model/rejected-versions/rejection.ts';
 import { ShellError, type Shell } from '../ports/shell.ts';
-import type { InventoryTarget } from './targets.ts';
+import { type InventoryTarget, getTargetNode } from './targets.ts';
 import { findDriverForSystem } from '../stages/os-patching/package-managers/index.ts';
+import type { Runtime } from '../engine/context/runtime.ts';
+import { mapMachines } from '../engine/context/each-machine.ts';
 
 type Versions = Pick<MachineVersions, 'installed' | 'offered'>;
 
-const machinesAtOnce = 8;
-
 /**
- * Asks all nodes, and then the other machines until one has what is looked for. A cluster may have a thousand guests.
+ * Asks every machine, because each one that has a rejected version must stop counting as up to date.
  *
  * @param name A binary or source package.
  */
 export async function surveyPackageVersions(
-  shell: Shell,
+  runtime: Runtime,
   targets: readonly InventoryTarget[],
   name: string,
-  isFound: (machines: readonly MachineVersions[]) => boolean,
 ): Promise<PackageVersionsByMachine> {
-  const machines: MachineVersions[] = [];
-  const unread = targets.flatMap(({ kind, row }) => (kind === 'listed-only' && row.enrolled ? row.title : []));
-  const others = targets.filter((target) => target.kind === 'machine');
-  let batch: readonly Exclude<InventoryTarget, { kind: 'listed-only' }>[] = targets.filter((target) => target.kind === 'node');
-  do {
-    const answers = await Promise.all(batch.map(async (target) => ({ target, versions: await readVersions(shell, target, name) })));
-    for (const { target, versions } of answers)
-      if (versions === undefined) unread.push(target.row.title);
-      else machines.push({ machine: target.row.title, isNode: target.kind === 'node', ...versions });
-    batch = others.splice(0, machinesAtOnce);
-  } while (batch.length > 0 && !isFound(machines));
-  return { machines, unread };
+  const answers = await mapMachines(targets, { done: 'inspected', getNode: getTargetNode }, runtime, async (target) => ({
+    machine: target.row.title,
+    isNode: target.kind === 'node',
+    versions: target.kind === 'listed-only' ? undefined : await readVersions(runtime.ports.shell, target, name),
+  }));
+  return {
+    machines: answers.flatMap(({ versions, ...machine }) => (versions === undefined ? [] : { ...machine, ...versions })),
+    unread: answers.flatMap(({ versions, machine }) => (versions === undefined ? machine : [])),
+  };
 }
 
 async function readVersions(

@@ -27,7 +27,7 @@ import { hasStepRole } from '../model/plan/step.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import { inspectTarget, type InspectionContext } from './inspect-target.ts';
 import { listUpgradingSchedules } from '../engine/schedules/schedule-scope.ts';
-import { listInventoryTargets, type InventoryTarget } from './targets.ts';
+import { listInventoryTargets, type InventoryTarget, getTargetNode } from './targets.ts';
 import { addDrainToRow, findDrainRun, findNodeInMaintenance } from './drained-node.ts';
 import { addWorseningToRow } from './worsened-nodes.ts';
 import { readPatchHistory } from '../stages/os-patching/inspection/withhold-updates.ts';
@@ -103,7 +103,7 @@ export async function collectInventory(
   const built = new Map(
     await mapMachines(
       targets.filter(isWanted),
-      { done: 'inspected', getNode: ({ row }) => (row.kind === 'guest' ? row.node : undefined) },
+      { done: 'inspected', getNode: getTargetNode },
       runtime,
       async (target) => [target, await buildRow(target)] as const,
     ),

@@ -32,6 +32,11 @@ export type InventoryTarget = { readonly row: InventoryRow } & (
   | { readonly kind: 'listed-only' }
 );
 
+/** Returns the node on which a guest runs. */
+export function getTargetNode({ row }: InventoryTarget): string | undefined {
+  return row.kind === 'guest' ? row.node : undefined;
+}
+
 export function listInventoryTargets(cluster: ClusterState, config: Config): readonly InventoryTarget[] {
   const selections = [selectGuestsToPatch, selectMachinesToPatch].map((select) =>
     skipGuestsWithoutBackup(select(config, cluster), config, cluster),

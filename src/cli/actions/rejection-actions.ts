@@ -72,12 +72,7 @@ export function createRejectionActions(
           `it patches ${formatShortList(all.map(({ row }) => row.title))}`,
           'give --machine the name of one of those',
         );
-      const survey = await surveyPackageVersions(
-        shell,
-        targets,
-        name,
-        (machines) => assessRejection(version, [], machines).kind === 'matched',
-      );
+      const survey = await surveyPackageVersions(runtime, targets, name);
       const assessment = assessRejection(version, [], survey.machines);
       // The pattern `*` only keeps a package on its installed version.
       installedOn = assessment.kind === 'matched' && version !== '*' ? assessment.installedOn.map((one) => one.machine) : [];
