@@ -74,7 +74,7 @@ test('containers without an automatic rollback keep the ordinary pace', async ()
 
 test('a node with little free memory keeps the ordinary pace', async () => {
   const guests = buildContainers(9).map((guest) => ({ ...guest, memoryBytes: GiB, usedMemoryBytes: GiB }));
-  assert.equal(countMostAtOnce((await patchWithRestart(guests, { memoryBytes: 11.25 * GiB })).turns), 4);
+  assert.equal(countMostAtOnce((await patchWithRestart(guests, { memoryBytes: 11.125 * GiB })).turns), 4);
 });
 
 test('limits.guests_at_once: 1 means one at a time', async () => {
@@ -104,4 +104,25 @@ test('a fix that breaks all but the first three containers reaches eight more', 
     index < 3 ? guest : { ...guest, inside: { ...guest.inside, losesServices: [`${guest.name}.service`] } },
   );
   assert.equal((await patchWithRestart(guests)).turns.length, 11);
+});
+
+test('after a kill, every container that was restarting is started at once', async () => {
+  const { program, repositories, systems } = await installServer(buildContainers(8));
+  repositories.publishSecurityFix('libssl3t64', systems);
+  const [stopped, started] = [new Set<number>(), [] as number[]];
+  const allDown = new Promise<void>((resolve) =>
+    program.world.log.listen(({ event }) => {
+      if (event.type === 'guest.stopped' && stopped.add(event.vmid).size === 4) resolve();
+    }),
+  );
+  assert.ok(await program.runsUntil(['run', '--service'], allDown));
+  program.killService();
+  await program.clock.pass(10_000);
+  const resumedMs = program.clock.now();
+  program.onRunEvent = (event) => {
+    if (event.type === 'step.done' && event.step.endsWith('/restart')) started.push(program.clock.now() - resumedMs);
+  };
+  assert.equal(await program.runs(), 0);
+  assert.equal(started.length, 5);
+  assert.ok(Math.max(...started) < 45_000, `${started.join()}`);
 });

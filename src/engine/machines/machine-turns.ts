@@ -47,7 +47,16 @@ import { judgeTurn } from '../outcome/turn-result.ts';
 import { endRejectionsOfVerifiedGuest } from './end-rejections.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listTurnUpdates } from '../turns/turn-updates.ts';
 import { RestartQueue } from './restart-queue.ts';
-import { getMachinePatchConcurrency, hasPartnerAmong, hasRoomForTurn, mayGoQuickly, readRoleOnce, type TurnTally } from './turn-pace.ts';
+import {
+  getMachinePatchConcurrency,
+  hasPartnerAmong,
+  hasRoomForTurn,
+  isAnyRollingBack,
+  isRestarting,
+  mayGoQuickly,
+  readRoleOnce,
+  type TurnTally,
+} from './turn-pace.ts';
 import { describeLastingLock, findLockedGuest, toPendingTurn, waitForAnyUnlock, type LockedGuest } from './locked-guests.ts';
 import { findBackupObstacle, getBackupWaitLimitMs, waitForBackupJobs, type BackupObstacle } from '../backup-jobs/backup-job-gate.ts';
 import { catchTransientError } from '../errors/transient-errors.ts';
@@ -66,7 +75,7 @@ type StagePhase = 'before-nodes' | 'after-nodes';
 
 interface StepQueues {
   /** Waits until the machine may restart. The returned function must be called once its turn is over. */
-  readonly admitRestart: () => Promise<() => void>;
+  readonly admitRestart: (step: MachineStep) => Promise<() => void>;
   readonly backups: Mutex;
 }
 
@@ -95,9 +104,11 @@ export async function patchStageMachines(
   const behindPartners = new Set<MachinePlan>();
   const errors: unknown[] = [];
   const begin = (machinePlan: MachinePlan) => {
-    const admitRestart = async (): Promise<() => void> => {
+    const admitRestart = async (step: MachineStep): Promise<() => void> => {
       const role = await readRoleOnce(machinePlan, stage, context);
-      return restarts.acquire({ machine: machinePlan.machine, role, mayShare: mayGoQuickly(machinePlan, countTurns()) });
+      const isQuick = mayGoQuickly(machinePlan, countTurns());
+      const mayShare = (): boolean => isQuick && !isAnyRollingBack([...running.keys()], context) && listCounted().length === 0;
+      return restarts.acquire({ machine: step.machine, role, mayShare, hasBegun: getStepStatus(step, context.state()) === 'in-flight' });
     };
     const over = runTurn(machinePlan, stage, getTurnKind(machinePlan, machinePlans, phase, context), { admitRestart, backups }, context)
       .catch(async (error: unknown) => {
@@ -122,7 +133,8 @@ export async function patchStageMachines(
     const pace = { tally: countTurns(), max, behindPartners };
     const found = errors.length > 0 ? undefined : pickNextMachine(unlocked, phase, [...running.keys()], pace, context);
     const runningCount = running.size;
-    const isBeyondPace = found !== undefined && runningCount >= Math.max(1, getMachinePatchConcurrency(pace.tally, max));
+    const isBeyondPace =
+      found !== undefined && !isRestarting(found, context) && runningCount >= Math.max(1, getMachinePatchConcurrency(pace.tally, max));
     if (isBeyondPace && (await hasPartnerAmong(found, [...running.keys()], stage, context))) {
       if (running.size === runningCount) behindPartners.add(found);
       continue;
@@ -195,7 +207,7 @@ async function mustWaitForOthers(
   running: readonly MachinePlan[],
   context: RunContext,
 ): Promise<boolean> {
-  if (running.length === 0 || hasMachineUndoStarted(next.machine, context)) return false;
+  if (running.length === 0 || hasMachineUndoStarted(next.machine, context) || isRestarting(next, context)) return false;
   if (!hasTurnBegun(next.machine, context) && mustAwaitVerdict(next, running, context.state())) return true;
   return (
     (await runOrReturnSkipReason(next.machine, context.runtime, () => stage.mustWaitForOthers?.(next, running, context) ?? false)) !== false
@@ -277,6 +289,9 @@ function pickNextMachine(
 ): MachinePlan | undefined {
   const waiting = machinePlans.filter((machinePlan) => !running.includes(machinePlan) && !isDoneInPhase(machinePlan, phase, context));
   const getKind = (machinePlan: MachinePlan) => getTurnKind(machinePlan, machinePlans, phase, context);
+  // After a crash, several machines may be down.
+  const restarting = waiting.find((machinePlan) => isRestarting(machinePlan, context));
+  if (restarting !== undefined) return restarting;
   // A machine whose patching has already begun goes first, and is completed no matter how many other machines have failed.
   const begun = waiting.find(({ machine }) => hasTurnBegun(machine, context));
   const first = begun ?? waiting.find((machinePlan) => getKind(machinePlan) !== 'postponed');
@@ -443,7 +458,7 @@ async function runSteps(steps: readonly MachineStep[], { admitRestart, backups }
   try {
     for (const step of steps) {
       const pastRestart = await findPastRestart(step, context);
-      if (isRestartStep(step) && pastRestart === undefined) release = await admitRestart();
+      if (isRestartStep(step) && pastRestart === undefined) release = await admitRestart(step);
       if (pastRestart === undefined && (await avoidSuspectUpdate(step, context))) {
         if (isMachineFinishedOrSkipped(step.machine, context)) return;
         release?.();

@@ -2,7 +2,7 @@
  * Decides when a machine may restart, so that one of two redundant servers is always up. Only containers that are unrelated go down side by
  * side. A guest that is back is still watched for a while. During that time it holds up only its partners.
  */
-import { relateMachines, type MachineRole, type Relation } from '../../gates/machine-health/machine-roles.ts';
+import { relateMachines, type MachineRole } from '../../gates/machine-health/machine-roles.ts';
 
 declare module '../context/per-run-state.ts' {
   interface PerRunState {
@@ -13,8 +13,10 @@ declare module '../context/per-run-state.ts' {
 export interface RestartRequest {
   readonly machine: string;
   readonly role: MachineRole | undefined;
-  /** If false, no other machine may be down while this one is. */
-  readonly mayShare: boolean;
+  /** While this returns false, no other machine may go down beside this one. */
+  readonly mayShare: () => boolean;
+  /** True if an earlier process has begun the restart. Waiting would only keep the machine down. */
+  readonly hasBegun: boolean;
 }
 
 interface Restart extends RestartRequest {
@@ -38,7 +40,8 @@ export class RestartQueue {
         this.#restarts = this.#restarts.filter((other) => other !== restart);
         this.#admitWaiting();
       };
-      const restart: Restart = { ...request, state: 'waiting', admit: () => resolve(end) };
+      const restart: Restart = { ...request, state: request.hasBegun ? 'down' : 'waiting', admit: () => resolve(end) };
+      if (request.hasBegun) restart.admit();
       this.#restarts = [...this.#restarts, restart];
       this.#admitWaiting();
     });
@@ -69,9 +72,9 @@ export class RestartQueue {
     for (const restart of this.#restarts.filter(({ state }) => state === 'waiting')) {
       const begun = this.#restarts.filter(({ state }) => state !== 'waiting');
       const down = begun.filter(({ state }) => state === 'down');
-      const isNext = [...begun, ...ahead.map((one) => one.restart)].every((other) => relate(restart, other) !== 'partners');
+      const isNext = [...begun, ...ahead.map((one) => one.restart)].every(({ role }) => relateMachines(restart.role, role) !== 'partners');
       const rivals = [...down, ...ahead.flatMap((one) => (one.isNext ? one.restart : []))];
-      if (isNext && down.length < maxMachinesDown && rivals.every((other) => relate(restart, other) === 'unrelated')) {
+      if (isNext && down.length < maxMachinesDown && rivals.every((other) => mayBeDownTogether(restart, other))) {
         restart.state = 'down';
         restart.admit();
       } else ahead.push({ restart, isNext });
@@ -79,7 +82,6 @@ export class RestartQueue {
   }
 }
 
-function relate(one: RestartRequest, other: RestartRequest): Relation {
-  const relation = relateMachines(one.role, other.role);
-  return relation === 'unrelated' && !(one.mayShare && other.mayShare) ? 'related' : relation;
+function mayBeDownTogether(one: RestartRequest, other: RestartRequest): boolean {
+  return relateMachines(one.role, other.role) === 'unrelated' && one.mayShare() && other.mayShare();
 }

@@ -12,6 +12,7 @@ import { mib } from '../../model/text/format.ts';
 import type { RunContext } from '../context/run-context.ts';
 import type { MachinePatchStage } from '../context/runtime.ts';
 import { hasMachineUndoStarted } from './turn-outcome.ts';
+import { isRestartStep, getStepStatus } from '../turns/turn-progress.ts';
 
 declare module '../context/per-run-state.ts' {
   interface PerRunState {
@@ -56,10 +57,20 @@ export function hasRoomForTurn(
   if (running.length < ordinary) return true;
   const working = running.filter(({ machine }) => context.perRun.restartQueue?.isWatched(machine) !== true);
   if (running.length >= (max ?? Infinity) || working.length >= workingTurnsAtOnce) return false;
-  if (running.some(({ machine }) => hasMachineUndoStarted(machine, context))) return false;
+  if (isAnyRollingBack(running, context)) return false;
   if (!hasMemoryForTurn(next, working, context.getClusterState())) return false;
   const slow = running.filter((turn) => !mayGoQuickly(turn, tally));
   return mayGoQuickly(next, tally) || (slow.length < running.length && slow.length < ordinary);
+}
+
+/** A guest counts as failed only once its rollback has been verified, which takes minutes. */
+export function isAnyRollingBack(running: readonly MachinePlan[], context: RunContext): boolean {
+  return running.some(({ machine }) => hasMachineUndoStarted(machine, context));
+}
+
+export function isRestarting({ steps, lateRestart }: MachinePlan, context: RunContext): boolean {
+  const restart = steps.find(isRestartStep) ?? lateRestart;
+  return restart !== undefined && getStepStatus(restart, context.state()) === 'in-flight';
 }
 
 function hasMemoryForTurn(next: MachinePlan, running: readonly MachinePlan[], { guests, nodes }: ClusterState): boolean {

@@ -7,7 +7,7 @@ import { RestartQueue, type RestartRequest } from '../../../src/engine/machines/
 function describe(machine: string): RestartRequest {
   const owner = `${machine.replace(/\d$/, '')}.service`;
   const role = { services: [owner], listeners: [{ socket: '*:3000', owner }], addresses: [], connections: [] };
-  return { machine, role, mayShare: machine.startsWith('ct-') };
+  return { machine, role, mayShare: () => machine.startsWith('ct-'), hasBegun: false };
 }
 
 /** Queues the machines in this order. */
