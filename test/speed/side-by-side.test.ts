@@ -112,17 +112,40 @@ test('after a kill, every container that was restarting is started at once', asy
   const [stopped, started] = [new Set<number>(), [] as number[]];
   const allDown = new Promise<void>((resolve) =>
     program.world.log.listen(({ event }) => {
-      if (event.type === 'guest.stopped' && stopped.add(event.vmid).size === 4) resolve();
+      if (event.type === 'guest.stopped' && stopped.add(event.vmid).size === 5) resolve();
     }),
   );
+  const begun = new Set<string>();
+  program.onRunEvent = (event) => void (event.type === 'step.started' && event.step.endsWith('/restart') && begun.add(event.step));
   assert.ok(await program.runsUntil(['run', '--service'], allDown));
   program.killService();
   await program.clock.pass(10_000);
   const resumedMs = program.clock.now();
   program.onRunEvent = (event) => {
-    if (event.type === 'step.done' && event.step.endsWith('/restart')) started.push(program.clock.now() - resumedMs);
+    if (event.type === 'step.done' && begun.has(event.step)) started.push(program.clock.now() - resumedMs);
   };
   assert.equal(await program.runs(), 0);
-  assert.equal(started.length, 5);
-  assert.ok(Math.max(...started) < 45_000, `${started.join()}`);
+  assert.ok(started.length >= 2, `${started.length}`);
+  assert.ok(Math.max(...started) < 25_000, `${started.join()}`);
+});
+
+test('no container begins while four VMs queue for their restarts, because its snapshot would age behind them', async () => {
+  const vms = [3, 4, 5, 6].map((index): GuestSpec => ({ ...buildContainer(index), kind: 'qemu', config: { agent: '1' } }));
+  const { turns, restarts } = await patchWithRestart([...buildContainers(3), ...vms, buildContainer(7)]);
+  assert.ok((turns[7]?.fromMs ?? 0) >= Math.min(...restarts.slice(3, 7).map(({ toMs }) => toMs)));
+});
+
+test('a pause names every container that it leaves unverified, with the time limit of its rollback', async () => {
+  const server = await installServer(buildContainers(7));
+  server.repositories.publishSecurityFix('libssl3t64', server.systems);
+  let upgrades = 0;
+  const sixUpgrades = new Promise<void>((resolve) => {
+    server.program.onRunEvent = (event) =>
+      void (event.type === 'step.started' && event.step.endsWith('/upgrade') && ++upgrades === 6 && resolve());
+  });
+  assert.ok(await server.program.runsUntil(['run', '--service'], sixUpgrades));
+  await server.program.calls(['pause']);
+  await server.program.ends();
+  const status = (await server.program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+  assert.match(status, /\) and ct \d+ \(\w+\) are changed but not verified, and each can be rolled back automatically only within 30 min/);
 });

@@ -8,7 +8,7 @@ import { listBlamedApplications } from '../records/applications.ts';
 import { Mutex } from 'async-mutex';
 import { allowsAutomaticRollback, maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback/automatic-guest-rollback.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import { formatDuration } from '../../model/text/format.ts';
+import { formatDuration, formatList } from '../../model/text/format.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { chooseEarlyGuestPatchMode, selectGuestsPatchedBeforeNodes, type EarlyGuestPatchMode } from '../planning/before-nodes.ts';
@@ -49,7 +49,7 @@ import { findMachinePlan, hasCommandOfTurnFailed, listTurnUpdates } from '../tur
 import { RestartQueue } from './restart-queue.ts';
 import {
   getMachinePatchConcurrency,
-  hasPartnerAmong,
+  wouldQueueBehind,
   hasRoomForTurn,
   isAnyRollingBack,
   isRestarting,
@@ -101,12 +101,15 @@ export async function patchStageMachines(
   const [restarts, backups] = [(context.perRun.restartQueue ??= new RestartQueue()), new Mutex()];
   const max = stage.getMaxConcurrency?.(context.runtime.config);
   const running = new Map<MachinePlan, Promise<void>>();
-  const behindPartners = new Set<MachinePlan>();
+  const deferred = new Set<MachinePlan>();
   const errors: unknown[] = [];
+  const interrupted: MachinePlan[] = [];
   const begin = (machinePlan: MachinePlan) => {
+    // After a pause, the snapshot may be too old for a rollback.
+    const isResumed = hasTurnBegun(machinePlan.machine, context);
     const admitRestart = async (step: MachineStep): Promise<() => void> => {
       const role = await readRoleOnce(machinePlan, stage, context);
-      const isQuick = mayGoQuickly(machinePlan, countTurns());
+      const isQuick = !isResumed && mayGoQuickly(machinePlan, countTurns());
       const mayShare = (): boolean => isQuick && !isAnyRollingBack([...running.keys()], context) && listCounted().length === 0;
       return restarts.acquire({ machine: step.machine, role, mayShare, hasBegun: getStepStatus(step, context.state()) === 'in-flight' });
     };
@@ -114,12 +117,13 @@ export async function patchStageMachines(
       .catch(async (error: unknown) => {
         // This does not wait for the other machines, whose upgrades could use up the time in which a rollback is allowed.
         if (error instanceof CancelRequestedError) await finishCancelledTurn(machinePlan, context);
-        throw withRollbackLimit(error, machinePlan, context);
+        interrupted.push(machinePlan);
+        throw error;
       })
       .catch((error: unknown) => void errors.push(error))
       .finally(() => {
         running.delete(machinePlan);
-        behindPartners.clear();
+        deferred.clear();
       });
     running.set(machinePlan, over);
   };
@@ -130,13 +134,13 @@ export async function patchStageMachines(
   for (;;) {
     const nextWatch = restarts.waitForNextWatch();
     const unlocked = machinePlans.filter((machinePlan) => !locked.has(machinePlan));
-    const pace = { tally: countTurns(), max, behindPartners };
+    const pace = { tally: countTurns(), max, deferred };
     const found = errors.length > 0 ? undefined : pickNextMachine(unlocked, phase, [...running.keys()], pace, context);
     const runningCount = running.size;
     const isBeyondPace =
       found !== undefined && !isRestarting(found, context) && runningCount >= Math.max(1, getMachinePatchConcurrency(pace.tally, max));
-    if (isBeyondPace && (await hasPartnerAmong(found, [...running.keys()], stage, context))) {
-      if (running.size === runningCount) behindPartners.add(found);
+    if (isBeyondPace && (await wouldQueueBehind(found, [...running.keys()], stage, context))) {
+      if (running.size === runningCount) deferred.add(found);
       continue;
     }
     const backup = found === undefined ? undefined : await yieldToBackupJobs(found, running, context);
@@ -160,7 +164,7 @@ export async function patchStageMachines(
     else if (locked.size === 0 || errors.length > 0 || phase === 'before-nodes') break;
     else await releaseOrSkipLockedGuests(locked, stage, context);
   }
-  if (errors.length > 0) throw errors[0];
+  if (errors.length > 0) throw withRollbackLimit(errors[0], interrupted, context);
   const retry = cmd`proxroll ${formatCommandWithScope('run', context.state())}`;
   const why: Cause = {
     code: 'turn.skipped',
@@ -234,13 +238,18 @@ async function refreshAfterWait(context: RunContext): Promise<void> {
 }
 
 /** Tells an operator who has paused the run ahead of a guest's update command or restart that the time for a rollback keeps running. */
-function withRollbackLimit(error: unknown, { machine, steps: [step] }: MachinePlan, context: RunContext): unknown {
-  if (!(error instanceof PauseError) || error.code !== 'asked' || !isUnverifiedSinceSnapshot(machine, context.state())) return error;
-  if (step === undefined || !allowsAutomaticRollback(getPlannedSettings(step, context).snapshot)) return error;
-  const limit = `it can be rolled back automatically only within ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of its snapshot`;
+function withRollbackLimit(error: unknown, turns: readonly MachinePlan[], context: RunContext): unknown {
+  if (!(error instanceof PauseError) || error.code !== 'asked') return error;
+  const unverified = turns
+    .filter(({ machine }) => isUnverifiedSinceSnapshot(machine, context.state()))
+    .filter(({ steps: [step] }) => step !== undefined && allowsAutomaticRollback(getPlannedSettings(step, context).snapshot))
+    .map(({ machine }) => machine);
+  if (unverified.length === 0) return error;
+  const [verb, each] = unverified.length === 1 ? ['is', 'it'] : ['are', 'each'];
+  const limit = `${each} can be rolled back automatically only within ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of its snapshot`;
   return new PauseError('asked', {
     ...error.draft,
-    evidence: `${error.draft.evidence}; ${machine} is changed but not verified, and ${limit}`,
+    evidence: `${error.draft.evidence}; ${formatList(unverified)} ${verb} changed but not verified, and ${limit}`,
   });
 }
 
@@ -277,14 +286,14 @@ interface Pace {
   readonly tally: TurnTally;
   readonly max: number | undefined;
   /** The machines that have to wait for a turn in progress. Others may pass them. */
-  readonly behindPartners: ReadonlySet<MachinePlan>;
+  readonly deferred: ReadonlySet<MachinePlan>;
 }
 
 function pickNextMachine(
   machinePlans: readonly MachinePlan[],
   phase: StagePhase,
   running: readonly MachinePlan[],
-  { tally, max, behindPartners }: Pace,
+  { tally, max, deferred }: Pace,
   context: RunContext,
 ): MachinePlan | undefined {
   const waiting = machinePlans.filter((machinePlan) => !running.includes(machinePlan) && !isDoneInPhase(machinePlan, phase, context));
@@ -296,7 +305,7 @@ function pickNextMachine(
   const begun = waiting.find(({ machine }) => hasTurnBegun(machine, context));
   const first = begun ?? waiting.find((machinePlan) => getKind(machinePlan) !== 'postponed');
   const hasRoom = (machinePlan: MachinePlan): boolean =>
-    !behindPartners.has(machinePlan) && hasRoomForTurn(machinePlan, running, { tally, max }, context);
+    !deferred.has(machinePlan) && hasRoomForTurn(machinePlan, running, { tally, max }, context);
   if (first === undefined || running.length === 0) return first && (begun !== undefined || hasRoom(first)) ? first : undefined;
   // No new machine starts while a guest that was upgraded before the nodes is still being verified, in case its update is bad.
   if (phase === 'after-nodes' && begun === undefined && running.some(({ beforeNodes }) => beforeNodes === true)) return undefined;

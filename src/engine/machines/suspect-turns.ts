@@ -12,8 +12,10 @@ import type { RunState } from '../journal/run-state.ts';
 import { findWave } from '../journal/turn-waves.ts';
 import { findBlamedVersions, listPasses } from '../records/harmful-update.ts';
 import { getInstalledPackages } from '../turns/machine-changes.ts';
-import { isStepOfKind } from '../turns/turn-progress.ts';
+import { isStepOfKind, isRestartStep } from '../turns/turn-progress.ts';
 import { findInstallFailure, listSuspectedUpdates, listTurnUpdates } from '../turns/turn-updates.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import { maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback/automatic-guest-rollback.ts';
 
 /** The next plan leaves out only the suspects, but this one cannot be changed any more. */
 export function findSuspectUpdateCause(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): Cause | undefined {
@@ -51,8 +53,17 @@ function listUpgradedVersions({ set }: MachinePlan): readonly string[] {
 }
 
 function listSuspectsOfTurn(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): readonly SuspectUpdate[] {
-  if (hasAutomaticRollback(turn)) return [];
+  if (hasAutomaticRollback(turn) && !hasSnapshotAged(turn, state)) return [];
   return listHeldSuspects(listTurnUpdates(turn), turn.machine, listSuspicionsOfRun(records, state), state.lastAtMs);
+}
+
+/** A pause or a long queue before the restart takes the automatic rollback away. */
+function hasSnapshotAged({ steps, lateRestart }: MachinePlan, state: RunState): boolean {
+  const findState = (step: MachineStep | undefined) => step && state.steps.get(step.id);
+  const snapshot = findState(steps.find((step) => isStepOfKind(step, 'snapshot')));
+  const restart = findState(steps.find(isRestartStep) ?? lateRestart);
+  const untilMs = restart === undefined || restart.status === 'waiting' ? state.lastAtMs : restart.startedAtMs;
+  return snapshot?.status === 'done' && untilMs - snapshot.startedAtMs > maxAutoRollbackSnapshotAgeMs;
 }
 
 function listSuspicionsOfRun(records: readonly MachineRecord[], state: RunState): readonly Suspicion[] {

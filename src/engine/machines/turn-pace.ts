@@ -1,7 +1,10 @@
 /**
  * Decides how many turns go on at once. Every machine may go at the ordinary pace: first one, then two, then four. Once three have passed
- * and none has failed, a container with an automatic rollback may join beyond that, unless it has a partner among them. A
- * guest that is only being watched leaves room for another one, while a broken guest keeps its place.
+ * and none has failed, a container with an automatic rollback may join beyond that, if it can restart beside the others.
+ * A guest that is only being watched leaves room for another one, while a broken guest keeps its place.
+ *
+ * A turn takes its snapshot first, and loses its rollback if it then queues for too long. So no more turns ever wait for a restart than
+ * at the ordinary pace.
  */
 import { getFailureLimit } from '../../gates/failure-limits/failure-limit.ts';
 import { relateMachines, type MachineRole } from '../../gates/machine-health/machine-roles.ts';
@@ -55,12 +58,17 @@ export function hasRoomForTurn(
 ): boolean {
   const ordinary = getMachinePatchConcurrency(tally, max);
   if (running.length < ordinary) return true;
-  const working = running.filter(({ machine }) => context.perRun.restartQueue?.isWatched(machine) !== true);
+  const working = running.filter((turn) => isWorking(turn, context));
   if (running.length >= (max ?? Infinity) || working.length >= workingTurnsAtOnce) return false;
   if (isAnyRollingBack(running, context)) return false;
   if (!hasMemoryForTurn(next, working, context.getClusterState())) return false;
-  const slow = running.filter((turn) => !mayGoQuickly(turn, tally));
-  return mayGoQuickly(next, tally) || (slow.length < running.length && slow.length < ordinary);
+  const isSlow = (turn: MachinePlan): boolean => !mayGoQuickly(turn, tally);
+  if (![next, ...working].some(isSlow)) return true;
+  return running.filter((turn) => isSlow(turn) || working.includes(turn)).length < ordinary;
+}
+
+function isWorking({ machine }: MachinePlan, context: RunContext): boolean {
+  return context.perRun.restartQueue?.isWatched(machine) !== true;
 }
 
 /** A guest counts as failed only once its rollback has been verified, which takes minutes. */
@@ -82,15 +90,18 @@ function hasMemoryForTurn(next: MachinePlan, running: readonly MachinePlan[], { 
   return host?.answered === true && host.facts.memory.known && host.facts.memory.value.availableBytes >= turns * memoryPerTurnBytes;
 }
 
-/** Partners restart one after another, so only the ordinary pace keeps their snapshots young enough for a rollback. */
-export async function hasPartnerAmong(
+/** Returns true if the machine's restart would have to wait for one of these turns. */
+export async function wouldQueueBehind(
   next: MachinePlan,
   running: readonly MachinePlan[],
   stage: MachinePatchStage,
   context: RunContext,
 ): Promise<boolean> {
   const [own, ...others] = await Promise.all([next, ...running].map((turn) => readRoleOnce(turn, stage, context)));
-  return others.some((other) => relateMachines(own, other) === 'partners');
+  return running.some((turn, index) => {
+    const relation = relateMachines(own, others[index]);
+    return relation === 'partners' || (relation === 'related' && isWorking(turn, context));
+  });
 }
 
 /** A machine is asked before its turn, because it cannot answer while it restarts. */
