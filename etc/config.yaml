@@ -107,7 +107,7 @@
 # (mapping to settings of its own)
 #certificates: {}
 
-# Your own commands, each pair under a name that you choose:
+# Your own commands, such as a ping of healthchecks.io around each run. Each pair has a name that you choose:
 # `hooks: {kubernetes: {for: guests, only: [tag:k8s], before: /usr/local/sbin/drain, after: /usr/local/sbin/undrain}}`.
 # `for` is `run`, `nodes`, `guests` or `machines`; `only` limits the hook to some nodes, machines, or guests by
 # their selectors. The commands run as root on the node that runs proxroll, for at most `timeout_minutes` (15).
