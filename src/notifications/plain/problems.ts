@@ -166,7 +166,7 @@ export function describeReminders(alerts: readonly Alert[], nowMs: number): read
       members: [],
     }),
   );
-  return [...named, ...describeWithAge(due, nowMs), ...describeOpenAlerts(others, nowMs)];
+  return [...describeWithAge(due, nowMs), ...named, ...describeOpenAlerts(others, nowMs)];
 }
 
 /** The subject says how old its problem is, so that a reminder does not read like a new failure. */

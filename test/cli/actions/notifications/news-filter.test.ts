@@ -398,7 +398,7 @@ test('leads a reminder with the problem that is due', async () => {
   await site.refresh(1);
   assert.deepEqual(
     site.last[0]?.plain?.map(({ headline }) => headline),
-    ['wiki has a broken package repository (reminder after 7 days)', 'wiki was not patched', ''],
+    ['wiki has a broken package repository (reminder after 7 days)', 'Still open from before: wiki was not patched', ''],
   );
 });
 
