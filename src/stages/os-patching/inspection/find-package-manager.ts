@@ -1,4 +1,5 @@
 /** Finds out whether proxroll may refresh a machine's package lists, without asking apt about lists that are about to be replaced. */
+import { configuredRepositoriesQuery } from '../../../clients/apt/apt-get.ts';
 import { dpkgAuditQuery } from '../../../clients/apt/dpkg.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { applianceDetectionFilesQuery, detectVendorApplianceName } from '../../../clients/linux/appliance-detection.ts';
@@ -61,6 +62,8 @@ async function isPlainAptMachine(machine: MachineToPatch, cluster: ClusterState,
     runsSystemd: runsSystemdQuery,
     hold: holdFilesQuery(config.hold_paths),
     audit: dpkgAuditQuery,
+    // This fails on a malformed source.
+    repositories: configuredRepositoriesQuery,
     fileSystems: packageDiskSpaceQuery,
   }).then(combineQueryResults);
   if (!facts.known) return false;
