@@ -148,7 +148,8 @@ const bytesPerSlice = 100_000;
  */
 export async function parseJournalInSlices(run: string, text: string, pause: () => Promise<void>): Promise<RunState> {
   let prefix: ParsedPrefix | undefined;
-  for (let end = text.indexOf('\n', bytesPerSlice); end >= 0; end = text.indexOf('\n', end + bytesPerSlice)) {
+  const ends = Array.from({ length: Math.floor(text.length / bytesPerSlice) }, (_, at) => text.indexOf('\n', (at + 1) * bytesPerSlice));
+  for (const end of ends.filter((one) => one >= 0)) {
     prefix = parseFurtherLines(run, text.slice(0, end + 1), prefix);
     await pause();
   }

@@ -51,7 +51,7 @@ async function explain(word: string): Promise<string> {
 for (const [word, expected] of [
   ['keep_snapshot_days', /^The setting keep_snapshot_days How long a guest .* default: 3 values: whole number, 0 to 30 $/],
   ['hooks', /^The setting hooks Your own commands.* keys: for, only, before, after, timeout_minutes, retry_minutes /],
-  ['guests.patch', /^The setting guests\.patch Guests to patch.* keys: name, ssh, checks,/],
+  ['guests.patch', /^The setting guests\.patch Guests to patch.* keys: name, ssh, start_if_stopped, checks,/],
   [
     'snapshot',
     /^The setting guests\.patch\.NAME\.snapshot and machines\.NAME\.snapshot Whether a guest .* values: true, false, keep, if-possible /,

@@ -46,7 +46,7 @@ test('shows one plan and the progress of both runs, and names the next node with
   const [plan = '', progress = ''] = text.split('run is being ended');
   assert.match(
     plan,
-    /first, the unfinished run \S+ ends .*undone: ct 110 \(dns\) is away from pve2.* pins kernel 6.14.11-4-pve.*ct 110 \(dns\)/,
+    /first, the unfinished run \S+ ends .*undone: ct 110 \(dns\) is away from pve2.* goes back to kernel 6.14.11-4-pve.*ct 110 \(dns\)/,
   );
   assert.match(progress, /vm 102 \(db\): migrating from \S+ to pve2.* rolling pve3 back .*pve3 was rolled back to kernel 6.14.11-4-pve/);
   assert.doesNotMatch(text, /run paused|plan revised/);

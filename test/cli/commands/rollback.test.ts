@@ -99,18 +99,18 @@ test('does not replace a run whose journal is damaged', async () => {
 test('starts nothing after a no', async () => {
   const { call, requests } = await create();
   const { exit, text } = await call('rollback pve2', answer('n'));
-  assert.match(text, /pins kernel 6\.14\.11-4-pve.*Nothing was started\./);
+  assert.match(text, /goes back to kernel 6\.14\.11-4-pve.*Nothing was started\./);
   assert.deepEqual([exit, requests], [0, []]);
 });
 
 test('prints the plan of a dry run as text or as JSON', async () => {
   const { call, requests } = await create();
   const plain = await call('rollback pve2 --dry-run --yes');
-  assert.match(plain.out, /pins kernel 6\.14\.11-4-pve/);
+  assert.match(plain.out, /goes back to kernel 6\.14\.11-4-pve/);
   assert.doesNotMatch(plain.text, /"outcome"|This cancels/);
   const json = await call('rollback pve2 --dry-run --json');
   assert.equal((JSON.parse(json.out) as { outcome: string }).outcome, 'dry-run');
-  assert.match(json.text, /pins kernel 6\.14\.11-4-pve.*Dry run: nothing was changed\./);
+  assert.match(json.text, /goes back to kernel 6\.14\.11-4-pve.*Dry run: nothing was changed\./);
   assert.deepEqual([plain.exit, json.exit, requests], [0, 0, []]);
 });
 
