@@ -43,7 +43,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   nvme: 'list-subsys',
   'omv-salt': 'deploy _',
   pbs3to4: '-_',
-  pct: '(?:config|enter|fstrim|listsnapshot|reboot|shutdown|start|status|stop|unlock) _|(?:clone|delsnapshot|exec|migrate|restore|rollback|set) _ _',
+  pct: '(?:config|enter|fstrim|listsnapshot|reboot|shutdown|start|status|stop|unlock|unmount) _|(?:clone|delsnapshot|exec|migrate|restore|rollback|set) _ _',
   'proxmox-backup-manager': '_ _',
   'proxmox-boot-tool': 'clean|refresh|status|(?:format|init|kernel) _',
   proxroll: `(?:-c _ )?(?:${[
