@@ -26,7 +26,7 @@ export async function verifyOutsideChanges(cluster: LabCluster): Promise<readonl
   await expect('echo stocktaking >/etc/proxroll/maintenance', () => anna.open('/'), /the cluster is on hold.*stocktaking/i);
   await expect('rm /etc/proxroll/maintenance', () => bob.open('/'), /Next run: [^.]*05:06/);
   await expect('echo new disk >/etc/proxroll/hold', () => bob.open('/'), /1 machine that you can see needs attention.*on hold/);
-  await expect('rm /etc/proxroll/hold', () => anna.open('/machines/node/pve1'), /^(?!.*on hold).*Release/);
+  await expect('rm /etc/proxroll/hold', () => anna.open('/machines/node/pve1'), /^(?!.*on hold[^?]).*Set the hold/);
   if (cluster.nodes.length > 1)
     await expect(
       'mkdir -p /etc/proxroll; echo new fan >/etc/proxroll/hold',
