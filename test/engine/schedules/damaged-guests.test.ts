@@ -89,7 +89,7 @@ test('a late rollback returns to the kernel on which the guest last worked, and 
   const site = await installTwoKernelsAfterDamage();
   assert.match((await site.type('status')).output, /take pve1 back to\s+6\.14\.11-4-pve:\s+proxroll rollback pve1\n/);
   const { output } = await site.type('rollback pve1 --yes');
-  assert.match(output, /pins kernel 6\.14\.11-4-pve instead of 6\.14\.11-102-pve/);
+  assert.match(output, /goes back to kernel 6\.14\.11-4-pve,[^]* 6\.14\.11-102-pve is running/);
   assert.match(output, /rejects .*6\.14\.11-101.*6\.14\.11-102/s);
   const sent = site.messages.length;
   await site.until(11, '11:00');
@@ -102,7 +102,10 @@ test('once the guest is repaired, a rollback takes back only the latest kernel',
   const site = await installTwoKernelsAfterDamage();
   site.repair();
   await site.type('updates --refresh');
-  assert.match((await site.type('rollback pve1 --dry-run')).output, /pins kernel 6\.14\.11-101-pve instead of 6\.14\.11-102-pve/);
+  assert.match(
+    (await site.type('rollback pve1 --dry-run')).output,
+    /goes back to kernel 6\.14\.11-101-pve,[^]* 6\.14\.11-102-pve is running/,
+  );
 });
 
 test('only the suspect versions wait for a damaged guest, and its problem is the only alarm', async () => {
