@@ -121,12 +121,14 @@ async function checkViews(
   const { exit, out } = await program.calls(['status']);
   const isAlarm = /^(\d+ machines? needs? attention|The update status is unknown|Some data is missing)/.test(out);
   assert.equal(exit, statusExitCodes[outcome] ?? (isAlarm ? 6 : 0), out);
+  // Until it has a plan, a run cannot know that a machine needs nothing.
+  const isPlanned = (await readLatestJournal(program)).some(({ event }) => event.type === 'plan.made');
   // These claims can be judged at any time.
   for (const { name, fate, getHost } of machines) {
     const claim = toTable(shown)[name] ?? '';
     const isPending = getHost().apt.upgradable.length > 0;
     if (['done', 'work-remaining', 'up-to-date'].includes(claim)) assert.ok(!isPending && !isFailingFate(fate), `${name} is not ${claim}`);
-    if (['waiting', 'not-started', 'skipped'].includes(claim)) assert.ok(isPending, `${name} is not ${claim}`);
+    if (['waiting', 'not-started', 'skipped'].includes(claim)) assert.ok(isPending || !isPlanned, `${name} is not ${claim}`);
     reached.add(claim);
   }
   reached.add(`run ${outcome}`);
