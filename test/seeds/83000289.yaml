@@ -201,4 +201,4 @@ chance:
   starts-over: false
   accepts-plans: true
 expect:
-  run: finished
+  run: abandoned
