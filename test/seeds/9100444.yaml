@@ -359,4 +359,4 @@ chance:
   timer: true
   starts-over: false
 expect:
-  run: finished
+  run: abandoned
