@@ -142,7 +142,9 @@ for (const [what, add, queries] of lookUps)
     await harness.runByHand('pve2', 'pct', 'snapshot', '120', 'mine');
     await harness.drive(harness.context.refreshClusterState());
     await pruneAfter(turn);
-    const asked = Object.entries({ snapshots: /cat \S+\/120\.conf/, backups: /content/ }).filter(([, pattern]) => harness.countCommands(pattern) > 0);
+    const asked = Object.entries({ snapshots: /cat \S+\/120\.conf/, backups: /content/ }).filter(
+      ([, pattern]) => harness.countCommands(pattern) > 0,
+    );
     assert.deepEqual([asked.map(([name]) => name), harness.commands.length > 0], [queries, queries.length > 0]);
   });
 
