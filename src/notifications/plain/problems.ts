@@ -149,16 +149,16 @@ export function describeOpenAlerts(alerts: readonly Alert[], nowMs: number): rea
   ];
 }
 
-/** A recent problem has just had its own message, so it gets one line. One that follows from another has had none, and comes last. */
+/** A recent problem was just reported, so it gets one line. A consequence of another problem was not, and comes last in full. */
 export function describeReminders(alerts: readonly Alert[], nowMs: number): readonly Paragraph[] {
   const problems = omitRepeatedProblems(alerts.flatMap(({ problem }) => problem ?? []));
   const distinct = alerts.filter(({ problem }) => problem === undefined || problems.includes(problem));
   const due = distinct.filter(({ sinceMs }) => nowMs - sinceMs >= recentMs);
   const recent = distinct.filter((alert) => !due.includes(alert));
-  const told = due.length === 0 ? [] : recent.filter(({ problem, isConsequence }) => problem !== undefined && isConsequence !== true);
-  const others = recent.filter((alert) => !told.includes(alert));
+  const reported = due.length === 0 ? [] : recent.filter(({ problem, isConsequence }) => problem !== undefined && isConsequence !== true);
+  const others = recent.filter((alert) => !reported.includes(alert));
   // What is down still comes first, but does not ring again.
-  const named = describeOpenAlerts(told, nowMs).map((one) =>
+  const named = describeOpenAlerts(reported, nowMs).map((one) =>
     markAsEarlier('Still open from before:', one.level === 'urgent' ? 'important' : 'known', {
       ...one,
       details: [],
