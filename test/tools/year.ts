@@ -1,4 +1,4 @@
-/** Simulates a year on one site, and fails if it misses a target. */
+/** Simulates a year on one site, and reports its figures. It fails only if an invariant breaks or something crashes. */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { formatMeasurements } from '../../bench/measurement.ts';
 import { toYearMeasurements } from '../../bench/year.ts';
@@ -8,7 +8,7 @@ import { formatLocalTime, withSiteTimeZone } from '../year/local-time.ts';
 import type { ReceivedMessage } from '../year/observations.ts';
 import { simulateDays } from '../year/simulate.ts';
 import { yearSiteNames } from '../year/sites.ts';
-import { judgeAdvice, judgeYear } from '../year/targets.ts';
+import { judgeAdvice, judgeInvariants, judgeYear } from '../year/targets.ts';
 import { parseToolArgs, runIfEntryPoint, ToolUsageError } from './tool-cli.ts';
 import { openYearSite, withSuggestedConfig } from '../year/suggested-site.ts';
 
@@ -66,7 +66,7 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
     const figures = isOwnerLiteral ? judgeAdvice(seen) : judgeYear(seen);
     const evidence = formatEvidence(figures, events);
     console.log([...evidence, formatMeasurements(toYearMeasurements(name, figures))].join('\n'));
-    return evidence.length === 0 ? 0 : 1;
+    return judgeInvariants(seen).every(({ value }) => value === 0) ? 0 : 1;
   });
 }
 

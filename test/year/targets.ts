@@ -55,8 +55,7 @@ export function judgeYear(seen: Observations): readonly YearFigure[] {
     forbid('dates in messages that did not come true', brokenPromises),
     forbid('healthy guests rolled back or reported as failed', listFalseAlarms(seen)),
     forbid("rollbacks after a guest's third in a week", listExcessRollbacks(seen)),
-    forbid('broken invariants', seen.brokenInvariants),
-    forbid('internal errors', seen.errors),
+    ...judgeInvariants(seen),
     report('runs', seen.starts.filter(({ kind }) => kind === 'began').length),
     report('runs that changed something', seen.changingRuns.size),
     report('runs that met the backup job', seen.runsDuringBackup.size),
@@ -80,11 +79,15 @@ export function judgeAdvice(seen: Observations): readonly YearFigure[] {
     forbid('advised commands that do something else', listMisleadingCommands(seen)),
     limitWorst('commands until a problem ends', countCommandsOfProblems(seen), 3),
     forbid('links that do not explain their problem', listUnhelpfulLinks(seen)),
-    forbid('broken invariants', seen.brokenInvariants),
-    forbid('internal errors', seen.errors),
+    ...judgeInvariants(seen),
     report('typed commands', seen.typedCommands.length),
     report('typed commands that are no views', seen.typedCommands.filter(({ text }) => !isView(text)).length),
   ];
+}
+
+/** Only these fail a year. A crash counts, because nothing has judged the run that it has ended. */
+export function judgeInvariants(seen: Pick<Observations, 'brokenInvariants' | 'errors'>): readonly YearFigure[] {
+  return [forbid('broken invariants', seen.brokenInvariants), forbid('internal errors', seen.errors)];
 }
 
 export function formatMisses(figures: readonly YearFigure[]): readonly string[] {
