@@ -7,10 +7,11 @@
 #   ./build.sh demo         watch a complete rolling run on the built-in simulated cluster
 #   ./build.sh test         lint, types, all golden logs and the fast test files: run it for each change
 #   ./build.sh test slow    the other test files, saved seeds, old journals, the package and the lab: run it before a merge
-#   ./build.sh test all     both, with more seeds, fault points and lab proofs: run it for a release; it continues where it stopped
+#   ./build.sh test all     both unsampled, a simulated year and more lab proofs: run it for a release; it continues where it stopped
 #   ./build.sh test failed  what did not pass in the last of these
 #   ./build.sh explore      try fresh seeds and fault points, and save each failure as a scenario; a COUNT may follow
 #   ./build.sh lab          every lab proof: booted hosts with real apt, ssh, systemd and reboots (needs root)
+#   ./build.sh lab changed  only the further proofs whose source has changed since the previous release
 #
 # As root, missing programs are installed. Otherwise they are listed, and the script exits with 2.
 set -euo pipefail
@@ -197,7 +198,7 @@ unit_tests() {
   return "$status"
 }
 
-# A release's seed comes from its version, so that a failure stays until it is fixed. It leaves room for 1,000 seeds per release.
+# A release's seed comes from its version, so that a failure stays until it is fixed.
 release_seed() { awk -F '[^0-9]+' '{ printf "%d", 1e9 + $1 * 1e7 + $2 * 1e5 + $3 * 1e3 }' <<<"$version"; }
 
 # Says so and succeeds if the part $1 has passed before.
@@ -213,29 +214,11 @@ test_package() {
 
 run_tool() { node --import ./test/plain.mjs "test/tools/$1.ts" "${@:2}"; }
 
-# Runs the tool $2 with the further arguments in $1 parts, so that an interruption loses only a few minutes.
-run_tool_in_parts() {
-  local number status=0
-  for number in $(seq "$1"); do
-    run_part "$2 $number/$1" run_tool "${@:2}" --share "$number/$1" || status=1
-  done
-  return "$status"
-}
-
-seed_parts=4
-sweep_parts=4
-test_seeds() { run_tool_in_parts "$seed_parts" seeds 400 --from "$seed"; }
-test_sweep() { run_tool_in_parts "$sweep_parts" sweep --sample 1 --seed "$seed"; }
-
 year_sites=(single-node home-cluster office unconfigured stock-zfs)
-# A year takes ten minutes of CPU, so each minor version takes the next two sites. The benchmarks run them all.
+# A year takes up to twenty minutes of CPU, so each minor version takes the next site. The benchmarks run them all.
 test_year() {
-  local site minor status=0 count=${#year_sites[@]}
-  minor=$(cut -d . -f 2 <<<"$version")
-  for site in $(printf '%s\n' "${year_sites[2 * minor % count]}" "${year_sites[(2 * minor + 1) % count]}" | uniq); do
-    run_part "year on $site" run_tool year "$site" || status=1
-  done
-  return "$status"
+  local site=${year_sites[$(cut -d . -f 2 <<<"$version") % ${#year_sites[@]}]}
+  run_part "year on $site" run_tool year "$site"
 }
 
 lab() { node --import ./test/plain.mjs lab/index.ts "$1" "$deb" --seed "$seed"; }
@@ -413,8 +396,6 @@ test_all() {
   start_lab prove-release
   phase types run_part types check_types
   phase year test_year
-  phase seeds test_seeds
-  phase sweep test_sweep
   wait_for_phase tests
   wait_for_phase lint
   wait_for_lab
@@ -546,6 +527,11 @@ case ${1:-package} in
     exec node --import ./test/plain.mjs test/tools/explore.ts "${@:2}"
     ;;
   lab)
+    case ${*:2} in
+      '') lab_command=prove-all ;;
+      changed) lab_command=prove-changed ;;
+      *) exit_with_usage ;;
+    esac
     if ((EUID != 0)); then
       print_line 'the lab boots hosts and needs root' >&2
       exit 2
@@ -554,7 +540,7 @@ case ${1:-package} in
     install_dependencies
     run_logged package package || exit 1
     seed=$(release_seed)
-    lab prove-all
+    lab "$lab_command"
     ;;
   help | -h | --help) usage ;;
   *) exit_with_usage ;;

@@ -30,7 +30,7 @@ interface ProofDescription {
   readonly cost?: Partial<ProofCost>;
   /** The variants that every release runs, because they are cheap and have found faults, test an upgrade, or guard against lost data. */
   readonly everyRelease?: readonly Variant[];
-  /** The source folders or files that only this proof tries on real software. A release runs all variants if one of them has changed. */
+  /** The source folders or files that only this proof tries on real software. `prove-changed` runs the other variants if one of them has changed. */
   readonly guards?: readonly string[];
 }
 
@@ -384,10 +384,21 @@ export function listAllRuns(only: readonly string[] = []): readonly ProofRun[] {
   return listRuns((proof, { variants }) => (only.length === 0 || only.includes(proof) ? variants : []));
 }
 
-/** @param changedPaths The source files whose code has changed since the previous release. */
-export function listReleaseRuns(changedPaths: readonly string[]): readonly ProofRun[] {
+/** These are the same for every release, so that `./build.sh test all` takes a known time. */
+export function listReleaseRuns(): readonly ProofRun[] {
+  return listRuns((_proof, { everyRelease = [] }) => everyRelease);
+}
+
+/**
+ * Lists the variants that guard changed code, apart from those of every release.
+ *
+ * @param changedPaths The source files whose code has changed since the previous release.
+ */
+export function listGuardingRuns(changedPaths: readonly string[]): readonly ProofRun[] {
   const hasChanged = (guard: string): boolean => changedPaths.some((path) => path === guard || path.startsWith(`${guard}/`));
-  return listRuns((_proof, { variants, everyRelease = [], guards = [] }) => (guards.some(hasChanged) ? variants : everyRelease));
+  return listRuns((_proof, { variants, everyRelease = [], guards = [] }) =>
+    guards.some(hasChanged) ? variants.filter((variant) => everyRelease.every((other) => other.join() !== variant.join())) : [],
+  );
 }
 
 function listRuns(selectVariants: (name: ProofName, proof: Proof) => readonly Variant[]): readonly ProofRun[] {

@@ -5,7 +5,16 @@ import { access, open, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { proofCatalog, changeRuns, getProofTimeoutMinutes, isProofName, listAllRuns, listReleaseRuns, type ProofRun } from './catalog.ts';
+import {
+  proofCatalog,
+  changeRuns,
+  getProofTimeoutMinutes,
+  isProofName,
+  listAllRuns,
+  listGuardingRuns,
+  listReleaseRuns,
+  type ProofRun,
+} from './catalog.ts';
 import { findChangedCode, readSourceChanges } from './changed-code.ts';
 import { recordPass, skipPassedParts } from '../test/runner/checkpoints.ts';
 import { applicationCases } from './proofs/applications/cases.ts';
@@ -29,7 +38,9 @@ import { updatedGuests } from './proofs/real-updates/guests.ts';
 const usage = `usage: node --import tsx lab/index.ts COMMAND
   prove DEB [--seed N]          what a change must pass: whole runs on a cluster and on network devices
   prove-release DEB [--at-once N]
-                                what a release must pass: the proofs of every release, and those whose source has changed since the last
+                                the proofs of every release
+  prove-changed DEB [--at-once N]
+                                the further proofs whose source has changed since the previous release
   prove-all DEB [--only PROOF,...] [--at-once N]
                                 every proof below, in each variant that lab/catalog.ts lists
 ${Object.entries(proofCatalog)
@@ -91,7 +102,7 @@ async function main(): Promise<number> {
 }
 
 function isValidSelection({ command, only }: LabRequest): boolean {
-  if (command === 'prove-release') return only.length === 0;
+  if (command === 'prove-release' || command === 'prove-changed') return only.length === 0;
   if (command === 'prove-all') return only.every(isProofName);
   if (command === 'ceph') return only.every((name) => cephProofParts.some((part) => part === name));
   if (command === 'real-boots') return only.every((name) => realBootParts.some((part) => part === name));
@@ -121,10 +132,11 @@ async function runOutsideNamespaces(request: LabRequest): Promise<number> {
 function selectRuns({ command, only }: LabRequest): readonly ProofRun[] | undefined {
   if (command === 'prove') return changeRuns;
   if (command === 'prove-all') return listAllRuns(only);
-  if (command !== 'prove-release') return undefined;
-  const runs = listReleaseRuns(findChangedCode(readSourceChanges(fileURLToPath(new URL('..', import.meta.url)), previousRelease.commit)));
-  const leftOut = Object.keys(proofCatalog).filter((name) => runs.every(({ proof }) => proof !== name));
-  console.log(`left out, because the source that they guard is that of ${previousRelease.version}: ${leftOut.join(', ') || 'none'}`);
+  if (command === 'prove-release') return listReleaseRuns();
+  if (command !== 'prove-changed') return undefined;
+  const runs = listGuardingRuns(findChangedCode(readSourceChanges(fileURLToPath(new URL('..', import.meta.url)), previousRelease.commit)));
+  const names = [...new Set(runs.map(({ proof }) => proof))];
+  console.log(`the proofs whose source has changed since ${previousRelease.version}: ${names.join(', ') || 'none'}`);
   return runs;
 }
 

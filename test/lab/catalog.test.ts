@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { proofCatalog, changeRuns, listAllRuns, listReleaseRuns, type ProofRun } from '../../lab/catalog.ts';
+import { proofCatalog, changeRuns, listAllRuns, listGuardingRuns, listReleaseRuns, type ProofRun } from '../../lab/catalog.ts';
 
 const lab = new URL('../../lab/', import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, lab), 'utf8');
 const commandOf = ({ proof, suite, options }: ProofRun) => [proof, suite, ...options].join(' ');
-const releaseCommands = listReleaseRuns([]).map(commandOf);
+const releaseCommands = listReleaseRuns().map(commandOf);
 
 test('registers every proof that a file of the lab exports', () => {
   const registered = `${read('cli/commands.ts')}${read('proofs/trouble/proofs.ts')}`;
@@ -21,12 +21,12 @@ test('registers every proof that a file of the lab exports', () => {
   );
 });
 
-test('a release also runs the emulated machine, fault and handover proofs', () => {
+test('changed source selects the emulated machine and the faults', () => {
   const changed = ['kexec', 'boot-once'].map((name) => `src/stages/pve/clients/boot/${name}.ts`);
-  const commands = listReleaseRuns([...changed, 'src/engine/locks/a.ts', 'src/stages/os-patching/package-managers/dnf/a.ts']).map(
+  const commands = listGuardingRuns([...changed, 'src/engine/locks/a.ts', 'src/stages/os-patching/package-managers/dnf/a.ts']).map(
     commandOf,
   );
-  const wanted = ['quick-boot bookworm', 'loaders trixie', 'systems trixie', 'trouble trixie --only people-decide', 'handover trixie'];
+  const wanted = ['quick-boot bookworm', 'loaders trixie', 'systems trixie', 'trouble trixie --only people-decide'];
   assert.deepEqual(
     wanted.filter((command) => !commands.includes(command)),
     [],
@@ -49,11 +49,14 @@ test('every release runs the upgrades from the previous one, and the proof on re
   );
 });
 
-test('a release adds a proof only if a folder that it guards has changed', () => {
-  const listAdded = (path: string) =>
-    listReleaseRuns([path])
-      .map(commandOf)
-      .filter((command) => !releaseCommands.includes(command));
+test('the proofs of every release fit into their share of the 90 minutes of `./build.sh test all`', () => {
+  const coreMinutes = listReleaseRuns().reduce((sum, { cost }) => sum + cost.minutes * cost.cores, 0);
+  assert.ok(coreMinutes <= 70, `they cost ${coreMinutes} minutes of CPU`);
+});
+
+test('selects a proof only if a folder that it guards has changed, and no variant of every release', () => {
+  const listAdded = (path: string) => listGuardingRuns([path]).map(commandOf);
+  assert.deepEqual(listAdded('src/stages/unifi/stage.ts'), ['devices trixie']);
   assert.deepEqual(listAdded('src/stages/pve/steps/ceph/ceph-noout.ts'), ['ceph trixie']);
   assert.deepEqual(listAdded('src/stages/pve/steps/ceph-like.ts'), []);
 });

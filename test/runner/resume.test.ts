@@ -22,7 +22,7 @@ check_types() { part types; }
 check_package() { part package && echo package >"$deb"; }
 run_tool() { part "$1 \${*: -1}"; }
 lab() { true; }
-seed_parts=1 sweep_parts=2 year_sites=(office)
+year_sites=(office)
 package() { true; }
 require_programs() { true; }
 install_dependencies() { true; }
@@ -38,7 +38,7 @@ test('${name}', () => {
 
 /** These parts read the manual or are short, so they have no checkpoint. */
 const alwaysRun = ['lint', 'package', 'types'];
-const allParts = ['a', 'b', 'lint', 'package', 'seeds 1/1', 'sweep 1/2', 'sweep 2/2', 'types', 'year office'];
+const allParts = ['a', 'b', 'lint', 'package', 'types', 'year office'];
 
 function createCheckout(t: TestContext) {
   const cwd = mkdtempSync(join(tmpdir(), 'proxroll-resume-'));
@@ -75,18 +75,13 @@ function createCheckout(t: TestContext) {
 
 test('test all repeats nothing that has passed, and still finds a fault in its last part', (t) => {
   const { start } = createCheckout(t);
-  assert.deepEqual(start({ STOP_IN: 'seeds 1/1', EXIT_IN: 'b' }).result, {
-    passed: false,
-    ran: ['a', 'b', 'lint', 'package', 'seeds 1/1', 'types', 'year office'],
-  });
-  assert.deepEqual(start({ STOP_IN: 'sweep 2/2', FAIL_IN: 'b' }).result, {
-    passed: false,
-    ran: ['b', 'lint', 'package', 'seeds 1/1', 'sweep 1/2', 'sweep 2/2', 'types'],
-  });
-  assert.deepEqual(start({ FAIL_IN: 'sweep 2/2' }).result, { passed: false, ran: ['b', 'lint', 'package', 'sweep 2/2', 'types'] });
+  assert.deepEqual(start({ STOP_IN: 'types', EXIT_IN: 'b' }).result, { passed: false, ran: ['a', 'b', ...alwaysRun] });
+  assert.deepEqual(start({ STOP_IN: 'year office', FAIL_IN: 'b' }).result, { passed: false, ran: ['b', ...alwaysRun, 'year office'] });
+  assert.deepEqual(start({ FAIL_IN: 'year office' }).result, { passed: false, ran: ['b', ...alwaysRun, 'year office'] });
+  assert.deepEqual(start().result, { passed: true, ran: [...alwaysRun, 'year office'] });
   const { result, output } = start();
-  assert.deepEqual(result, { passed: true, ran: ['lint', 'package', 'sweep 2/2', 'types'] });
-  for (const name of ['year on office', 'test group 1/2', 'sweep 1/2']) assert.ok(output.includes(`skipped, passed before: ${name}`), name);
+  assert.deepEqual(result, { passed: true, ran: alwaysRun });
+  for (const name of ['year on office', 'test group 1/2']) assert.ok(output.includes(`skipped, passed before: ${name}`), name);
 });
 
 test('test all starts again after an uncommitted change, and test never skips anything', (t) => {
@@ -110,7 +105,7 @@ test('a corrected manual discards no checkpoint, but its own tests run again', (
   assert.ok(start().result.ran.includes('year office'));
 });
 
-test('a corrected test file repeats the test files, but no year, seed or sweep', (t) => {
+test('a corrected test file repeats the test files, but not the year', (t) => {
   const { start, write } = createCheckout(t);
   assert.ok(start().result.passed);
   write('test/a.test.ts', `${testFile('a')} // corrected`);
@@ -144,9 +139,9 @@ test('test failed repeats a file that has changed its tier, or that shares a gro
 
 test('test failed does not repeat what test all has skipped', (t) => {
   const { start, write } = createCheckout(t);
-  for (const _sitting of [1, 2]) assert.equal(start({ FAIL_IN: 'sweep 1/2' }).result.passed, false);
+  for (const _sitting of [1, 2]) assert.equal(start({ FAIL_IN: 'year office' }).result.passed, false);
   write('notes', 'a correction');
-  assert.deepEqual(start({ TIER: 'failed' }).result, { passed: true, ran: ['sweep 1/2'] });
+  assert.deepEqual(start({ TIER: 'failed' }).result, { passed: true, ran: ['year office'] });
 });
 
 test('only test all runs the checks of the tools', (t) => {
@@ -158,7 +153,7 @@ test('only test all runs the checks of the tools', (t) => {
 });
 
 test('a part does not pass if a file changes while it runs', (t) => {
-  const { result, output } = createCheckout(t).start({ EDIT_IN: 'sweep 2/2' });
+  const { result, output } = createCheckout(t).start({ EDIT_IN: 'year office' });
   assert.equal(result.passed, false);
-  assert.match(output, /sweep 2\/2 does not count, because files have changed/);
+  assert.match(output, /year on office does not count, because files have changed/);
 });
