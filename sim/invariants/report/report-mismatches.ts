@@ -27,31 +27,19 @@ function compareInterruptions(
   ];
 }
 
-function findResult({ results }: ReportClaims, machine: string): string {
-  return results.find((row) => row.startsWith(`${machine} `)) ?? '';
-}
-
-/** Nodes have a table of their reboots. The restart of any other machine is a part of its result. */
 function compareReboots(report: ReportClaims, { caused, happened }: RunEffects['reboots']): readonly string[] {
-  const { rebootedNodes, totals } = report;
-  const isNamed = (machine: string): boolean => {
-    const result = findResult(report, machine).slice(machine.length).trim();
-    // The row also has the planned work, which says what happened only if the turn was completed.
-    const isCompleted = !/^(failed|stopped)/.test(result);
-    return rebootedNodes.includes(machine) || (isCompleted ? /\brestart \(/ : /\brestarted|restart (was )?not completed/).test(result);
-  };
+  const { rebootedNodes, rebootingNodes, hasRestarted, totals } = report;
+  const isNamed = (machine: string): boolean => rebootedNodes.includes(machine) || hasRestarted(machine);
   return [
     ...[...caused].filter((machine) => !isNamed(machine)).map((machine) => `the report omits the reboot of ${machine}`),
     ...rebootedNodes.filter((node) => !happened.has(node)).map((node) => `the report lists a reboot of ${node}, which stayed up`),
-    ...report.results.flatMap((row) => {
-      const node = /^(\S+) .*(its reboot was not completed|not back from its reboot)/.exec(row)?.[1];
-      return node === undefined || happened.has(node) ? [] : [`the report says that a reboot of ${node} has begun, but it stayed up`];
-    }),
+    ...rebootingNodes
+      .filter((node) => !happened.has(node))
+      .map((node) => `the report says that a reboot of ${node} has begun, but it stayed up`),
     ...(totals.reboots >= caused.size ? [] : [`the report counts ${totals.reboots} reboots, but ${[...caused].join(', ')} rebooted`]),
   ];
 }
 
-/** A run that cannot read a machine whose upgrade has failed cannot count its packages, and must say so. */
 function comparePackages(report: ReportClaims, { packages: { caused, happened }, getFinalVersion }: RunEffects): readonly string[] {
   const { installed, totals } = report;
   const count = [...installed.values()].flat().filter(({ isUnconfigured }) => isUnconfigured !== true).length;
@@ -59,7 +47,7 @@ function comparePackages(report: ReportClaims, { packages: { caused, happened },
     names.length === 0 ? [] : [`${text}: ${names.slice(0, 3).join(', ')}${names.length > 3 ? ', ...' : ''}`];
   return [
     ...[...caused].flatMap(([machine, names]) => {
-      if (findResult(report, machine).includes('packages may be partly installed')) return [];
+      if (report.hasUncountedPackages(machine)) return [];
       const omitted = [...names].filter((name) => installed.get(machine)?.some((listed) => listed.name === name) !== true);
       return describe(omitted, `the report omits packages that were installed on ${machine}`);
     }),
@@ -77,8 +65,8 @@ function comparePackages(report: ReportClaims, { packages: { caused, happened },
 }
 
 /**
- * Checks the downtime in a run's last log line or in its last message. They name up to three guests of each kind, and count the others. They
- * leave out the guests that the report calls possibly interrupted.
+ * Checks the downtime in a run's last log line. It names up to three guests of each kind, and counts the others. It
+ * leaves out the guests that the report calls possibly interrupted.
  *
  * @param source - What the text is, such as `the last log line`.
  */

@@ -17,8 +17,12 @@ export interface ReportClaims {
   readonly rebootedNodes: readonly string[];
   /** The packages that are listed as installed, by machine. */
   readonly installed: ReadonlyMap<string, readonly ListedPackage[]>;
-  /** What happened to each machine, in the report's words. */
-  readonly results: readonly string[];
+  /** The nodes whose reboot has begun, but has not ended. */
+  readonly rebootingNodes: readonly string[];
+  /** Nodes have a table of their reboots. The restart of any other machine is a part of its result. */
+  readonly hasRestarted: (machine: string) => boolean;
+  /** A run that cannot read a machine whose upgrade has failed cannot count its packages, and must say so. */
+  readonly hasUncountedPackages: (machine: string) => boolean;
   readonly totals: { readonly packages: number; readonly reboots: number; readonly interrupted: number };
 }
 
@@ -30,12 +34,20 @@ export function parseReportText(text: string): ReportClaims {
   const readTotal = (pattern: RegExp): number => Number(pattern.exec(totals)?.[1] ?? 0);
   const listGuests = (verdict: RegExp): readonly string[] =>
     readSection('Guests').flatMap((row) => (verdict.test(row) ? (/^ +((?:vm|ct) \d+)/.exec(row)?.[1] ?? []) : []));
+  const results = readSection('Plan and what happened').map((row) => row.trim());
+  const findResult = (machine: string): string => (results.find((row) => row.startsWith(`${machine} `)) ?? '').slice(machine.length).trim();
   return {
     interrupted: listGuests(/(at most [\w ]+|while the HA manager restarted it)$/),
     possiblyInterrupted: listGuests(/possibly$/),
     rebootedNodes: readSection('Reboots').flatMap((row) => /^ {2}(\S+) .*\b\d\d:\d\d\b/.exec(row)?.[1] ?? []),
     installed: readInstalledPackages(readSection('Packages')),
-    results: readSection('Plan and what happened').map((row) => row.trim()),
+    rebootingNodes: results.flatMap((row) => /^(\S+) .*(its reboot was not completed|not back from its reboot)/.exec(row)?.[1] ?? []),
+    hasRestarted: (machine) => {
+      const result = findResult(machine);
+      // The row also has the planned work, which says what happened only if the turn was completed.
+      return (/^(failed|stopped)/.test(result) ? /\brestarted|restart (was )?not completed/ : /\brestart \(/).test(result);
+    },
+    hasUncountedPackages: (machine) => findResult(machine).includes('packages may be partly installed'),
     totals: {
       packages: readTotal(/(\d+) packages? installed/),
       reboots: readTotal(/(\d+) reboots?/),

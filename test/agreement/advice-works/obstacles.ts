@@ -2,15 +2,16 @@
 import type { RandomStream } from '../../../sim/runtime/random.ts';
 import { GiB, type GuestSpec, type MachineSpec, type NodeSpec, type StorageSpec } from '../../../sim/world/spec.ts';
 import { parseConfigText } from '../../../src/config/load.ts';
-import { addBridge, addFile, appendConfig, editGuests, editNodes, editWorld, listGuests, listNodeNames, type ChangedSite } from './site.ts';
+import type { TestCluster } from '../clusters.ts';
+import { addBridge, addFile, appendConfig, editGuests, editNodes, editWorld, listGuests, listNodeNames } from './site.ts';
 
 interface Victim {
   readonly vmid: number;
   readonly guest: GuestSpec;
 }
 
-type GuestObstacle = (site: ChangedSite, victim: Victim, random: RandomStream) => ChangedSite;
-type ClusterObstacle = (site: ChangedSite, random: RandomStream) => ChangedSite;
+type GuestObstacle = (site: TestCluster, victim: Victim, random: RandomStream) => TestCluster;
+type ClusterObstacle = (site: TestCluster, random: RandomStream) => TestCluster;
 
 const withSpec =
   (changes: Partial<GuestSpec>): GuestObstacle =>
@@ -97,7 +98,7 @@ const obstaclesOfContainers: readonly GuestObstacle[] = [
 ];
 
 /** Picks a node other than the one that runs proxroll, if there is one. */
-function pickPeer(site: ChangedSite, random: RandomStream): readonly string[] {
+function pickPeer(site: TestCluster, random: RandomStream): readonly string[] {
   return random.shuffled(listNodeNames(site).filter((name) => name !== site.ownNode)).slice(0, 1);
 }
 
@@ -156,17 +157,17 @@ const otherMachines: readonly MachineSpec[] = [
 ];
 
 /** A setting that the owner's configuration contradicts is left out. */
-function addSettings(site: ChangedSite, ...lines: readonly string[]): ChangedSite {
+function addSettings(site: TestCluster, ...lines: readonly string[]): TestCluster {
   const changed = appendConfig(site, lines);
   return 'config' in parseConfigText(changed.config, 'config.yaml') ? changed : site;
 }
 
-function addSome(site: ChangedSite, victim: Victim, obstacles: readonly GuestObstacle[], most: number, random: RandomStream): ChangedSite {
+function addSome(site: TestCluster, victim: Victim, obstacles: readonly GuestObstacle[], most: number, random: RandomStream): TestCluster {
   return all(...random.shuffled(obstacles).slice(0, 1 + random.int(most)))(site, victim, random);
 }
 
 /** Adds a container whose backup storage is full, offline, unsuitable or unknown. */
-function addGuestWithUnusableBackupStorage(site: ChangedSite, random: RandomStream): ChangedSite {
+function addGuestWithUnusableBackupStorage(site: TestCluster, random: RandomStream): TestCluster {
   const vault = { type: 'nfs', content: 'backup' };
   const withVault = (spec: StorageSpec) => editWorld(site, { storages: { ...site.world.storages, vault: { ...vault, ...spec } } });
   const isOffline = ({ missingStorages = [] }: NodeSpec) => ({ missingStorages: [...missingStorages, 'vault'] });
@@ -182,7 +183,7 @@ function addGuestWithUnusableBackupStorage(site: ChangedSite, random: RandomStre
   });
 }
 
-export function addObstacles(start: ChangedSite, random: RandomStream): ChangedSite {
+export function addObstacles(start: TestCluster, random: RandomStream): TestCluster {
   let site = start;
   const running = listGuests(site).filter(([, { status = 'running', template }]) => status === 'running' && template !== true);
   for (const [vmid, guest] of random.shuffled(running).slice(0, 1 + random.int(4))) {
@@ -206,7 +207,7 @@ export function addObstacles(start: ChangedSite, random: RandomStream): ChangedS
 }
 
 /** Adds a guest that only an `update` command can update, and whose entry lacks a setting for that. */
-function addGuestWithOwnUpdates(site: ChangedSite, random: RandomStream): ChangedSite {
+function addGuestWithOwnUpdates(site: TestCluster, random: RandomStream): TestCluster {
   const entry = random.pick(['rolling', '{ name: rolling, update: update }', '{ name: rolling, upgrade: command }']);
   const inside = { system: random.pick(['arch', 'suse', 'haos'] as const), pending };
   const guest: GuestSpec = { kind: 'lxc', name: 'rolling', on: site.ownNode, memoryBytes: GiB / 4, inside };

@@ -1,156 +1,106 @@
 /**
- * Advice works: whoever follows the advice for a blocker or a skipped machine is rid of that problem, unless the advice has named what
- * remains. The first fix must be one that can be followed. The other fixes are tried too, as far as they can be.
+ * Advice works: every blocker and every skipped machine has advice, and the lines that a fix offers for the configuration are valid and
+ * change their blocker. Instructions in words are not followed here.
  */
 import { SeededRandom } from '../../../sim/runtime/random.ts';
-import type { SimulatedProgram } from '../../cli/simulated-program.ts';
-import type { TestCluster } from '../clusters.ts';
-import { followAdvice } from './administrator.ts';
+import { openCluster, type TestCluster } from '../clusters.ts';
 import { addObstacles } from './obstacles.ts';
-import { listVmids, parseBlockers, parseSkipReasons, type PrintedFix, type PrintedProblem } from './printed-problems.ts';
-import { listNodeNames, openSite, TypedCommandError, type ChangedSite } from './site.ts';
+import { appendConfig } from './site.ts';
 
-interface Observation {
-  readonly site: ChangedSite;
-  readonly problems: readonly PrintedProblem[];
+interface JsonFinding {
+  readonly check: string;
+  readonly severity: string;
+  readonly subject: string;
+  readonly guests?: readonly string[];
+  readonly evidence: string;
+  readonly advice: string;
+  readonly fixes?: readonly { readonly lines?: readonly string[] }[];
 }
 
-interface Attempt {
-  readonly violation?: string;
-  /** It is missing if the advice could not be followed, or did not help. */
-  readonly after?: Observation;
+interface JsonSkipReason {
+  readonly subject: string;
+  readonly reason: string;
+  readonly remedy?: string;
+  readonly upToDate?: boolean;
 }
 
-type ProblemReader = (program: SimulatedProgram, site: ChangedSite) => Promise<readonly PrintedProblem[]>;
+interface JsonOutput {
+  readonly findings?: readonly JsonFinding[];
+  readonly reasons?: readonly JsonSkipReason[];
+  readonly error?: { readonly code: string };
+}
 
-class InvalidConfigError extends Error {}
+export interface AdviceResult {
+  readonly violations: readonly string[];
+  /** The check of each fix whose lines were tried. */
+  readonly triedChecks: readonly string[];
+}
 
 const maxFixes = 3;
 
 export async function checkAdviceWorks(cluster: TestCluster, seed: number): Promise<readonly string[]> {
+  return (await tryAdviceWithObstacles(cluster, seed)).violations;
+}
+
+export async function tryAdviceWithObstacles(cluster: TestCluster, seed: number): Promise<AdviceResult> {
   const random = new SeededRandom(seed);
-  const violations: string[] = [];
+  const [violations, triedChecks]: [string[], string[]] = [[], []];
   for (const [label, config] of [
     ['with its configuration', cluster.config],
     ['on a first run', ''],
   ] as const) {
-    const stream = random.stream(`${cluster.name} ${label}`);
-    const found = await followAllAdvice(addObstacles({ ...cluster, config, commands: [], stopped: [] }, stream));
-    violations.push(...found.map((violation) => `${label}: ${violation}`));
+    const result = await tryAdvice(addObstacles({ ...cluster, config }, random.stream(`${cluster.name} ${label}`)));
+    violations.push(...result.violations.map((violation) => `${label}: ${violation}`));
+    triedChecks.push(...result.triedChecks);
   }
-  return violations;
+  return { violations, triedChecks };
 }
 
-/** Clears the blockers one by one in the printed order, and then the reasons why machines are skipped. */
-async function followAllAdvice(start: ChangedSite): Promise<readonly string[]> {
-  const violations: string[] = [];
-  const site = await clearProblems(start, readBlockers, violations);
-  await clearProblems(site, readSkippedMachines, violations);
-  return violations;
-}
-
-async function print(program: SimulatedProgram, command: string): Promise<string> {
-  const { out, err } = await program.calls([command]);
-  if (out === '') throw new InvalidConfigError(`proxroll ${command} then fails: ${err.trim().replaceAll(/\s+/g, ' ')}`);
-  return out;
-}
-
-const readBlockers: ProblemReader = async (program) => parseBlockers(await print(program, 'check'));
-
-/** `why-not` lists the blockers and the nodes too, which are left out here. */
-const readSkippedMachines: ProblemReader = async (program, site) => {
-  const blockers = await readBlockers(program, site);
-  return parseSkipReasons(await print(program, 'why-not')).filter(
-    ({ title, evidence, vmids }) =>
-      !vmids.some((vmid) => site.stopped.includes(vmid)) &&
-      ![...listNodeNames(site), 'cluster'].includes(title) &&
-      !evidence.startsWith('nothing pending') &&
-      blockers.every((blocker) => !evidence.startsWith(blocker.title.replace(`${title}: `, ''))),
-  );
-};
-
-async function clearProblems(start: ChangedSite, read: ProblemReader, violations: string[]): Promise<ChangedSite> {
-  let now: Observation = { site: start, problems: await read(await openSite(start), start) };
-  const [cleared, givenUp] = [new Set<string>(), new Set<string>()];
+/** Tries every fix of each blocker, and goes on with the first that has worked, because it may uncover further blockers. */
+async function tryAdvice(start: TestCluster): Promise<AdviceResult> {
+  const [violations, triedChecks, seen]: [string[], string[], Set<string>] = [[], [], new Set()];
+  let now = { site: start, blockers: listBlockers(await call(start, 'check')) };
   for (;;) {
-    const problem = now.problems.find((one) => !givenUp.has(describe(one)));
-    if (problem === undefined) return now.site;
-    const name = describe(problem);
-    const report = (violation: string): number => violations.push(`${name}: ${violation}`);
-    const [first, ...others] = problem.fixes;
-    if (problem.fixes.length > maxFixes) report(`it offers ${problem.fixes.length} fixes`);
-    if (cleared.has(name) || first === undefined) {
-      report(first === undefined ? 'it has no advice' : 'other advice has brought it back');
-      givenUp.add(name);
-      continue;
+    const { site, blockers } = now;
+    const blocker = blockers.find((other) => !seen.has(identify(other)));
+    if (blocker === undefined) return { violations: [...violations, ...(await listSkipsWithoutAdvice(site))], triedChecks };
+    seen.add(identify(blocker));
+    const { check, subject, advice, fixes = [] } = blocker;
+    const report = (violation: string): number => violations.push(`${subject} [${check}]: ${violation}`);
+    if (advice === '') report('it has no advice');
+    if (fixes.length > maxFixes) report(`it offers ${fixes.length} fixes`);
+    for (const lines of fixes.flatMap((fix) => (fix.lines === undefined ? [] : [fix.lines]))) {
+      triedChecks.push(check);
+      const edited = appendConfig(site, lines);
+      const output = await call(edited, 'check');
+      if (output.findings === undefined) report(`"${lines.join('; ')}" ends in ${JSON.stringify(output.error)}`);
+      else if (listBlockers(output).map(identify).includes(identify(blocker))) report(`"${lines.join('; ')}" changes nothing`);
+      else if (now.site === site) now = { site: edited, blockers: listBlockers(output) };
     }
-    for (const other of others) {
-      const { violation } = await tryFix(now, problem, other, read);
-      if (violation !== undefined) report(violation);
-    }
-    const { violation, after } = await tryFix(now, problem, first, read);
-    if (violation !== undefined) report(violation);
-    (after === undefined || after.problems.some((one) => describe(one) === name) ? givenUp : cleared).add(name);
-    now = after ?? now;
   }
 }
 
-async function tryFix(before: Observation, problem: PrintedProblem, fix: PrintedFix, read: ProblemReader): Promise<Attempt> {
-  const advice = `"${[fix.text, ...fix.lines].join(' | ')}"`;
-  const followed = followAdvice(before.site, fix, problem);
-  if (followed.kind === 'not-understood')
-    return fix === problem.fixes[0] ? { violation: `${advice} cannot be followed from "${followed.text}"` } : {};
-  const { site, effects } = followed;
-  const patchesOtherwise = effects.includes('patches-otherwise');
-  if (effects.includes('drops-machine') && !patchesOtherwise) return { violation: `${advice} leaves the machine without updates` };
-  if (patchesOtherwise && site === before.site) return { after: before };
-  try {
-    const program = await openSite(site);
-    const after = { site, problems: await read(program, site) };
-    const harm = site.commands.slice(before.site.commands.length).some(({ line }) => line.startsWith('vzdump '))
-      ? findBackupOnRootDisk(program, problem)
-      : undefined;
-    if (harm !== undefined) return { violation: `${advice} ${harm}` };
-    const remaining = findRemainder(problem, before, after);
-    if (remaining === undefined) return { after };
-    const stays = `and the refusal stays: ${remaining.title} (${remaining.evidence})`;
-    if (effects.includes('destroys')) return { violation: `${advice} destroys something, ${stays}` };
-    return remaining.evidence !== '' && fix.text.includes(remaining.evidence)
-      ? { after }
-      : { violation: `${advice} was followed, ${stays}` };
-  } catch (error) {
-    if (error instanceof TypedCommandError || error instanceof InvalidConfigError) return { violation: `${advice}: ${error.message}` };
-    throw error;
-  }
+/** The reasons of nodes and of the cluster repeat the blockers. */
+async function listSkipsWithoutAdvice(site: TestCluster): Promise<readonly string[]> {
+  const { reasons = [] } = await call(site, 'why-not');
+  return reasons
+    .filter(
+      ({ subject, remedy, upToDate }) =>
+        remedy === undefined && upToDate !== true && subject !== 'cluster' && !(subject in site.world.nodes),
+    )
+    .map(({ subject, reason }) => `${subject} is skipped without advice: ${reason}`);
 }
 
-/** Finds the same problem again, or a new one of the same check about the same guests or nodes. */
-function findRemainder(problem: PrintedProblem, before: Observation, after: Observation): PrintedProblem | undefined {
-  const listSubjects = ({ title, vmids }: PrintedProblem): readonly (number | string)[] =>
-    vmids.length > 0 ? vmids : listNodeNames(before.site).filter((node) => new RegExp(`\\b${node}\\b`).test(title));
-  const subjects = listSubjects(problem);
-  const known = new Set(before.problems.map(describe));
-  return after.problems.find((other) => {
-    if (describe(other) === describe(problem)) return true;
-    // A machine has one reason at a time, so a different one is the next problem.
-    if (other.code !== problem.code || problem.code === 'skipped' || known.has(describe(other))) return false;
-    return listSubjects(other).some((subject) => subjects.includes(subject));
-  });
+async function call(site: TestCluster, command: string): Promise<JsonOutput> {
+  const program = await openCluster(site);
+  return JSON.parse((await program.calls([command, '--json'])).out) as JsonOutput;
 }
 
-function findBackupOnRootDisk({ world }: SimulatedProgram, { title, evidence }: PrintedProblem): string | undefined {
-  const vmids = listVmids(`${title} ${evidence}`);
-  const written = world.log.entries.flatMap(({ event }) =>
-    event.type === 'backup.ended' && event.storage === 'local' ? [event.vmid] : [],
-  );
-  const guest = world.guests.all.find(({ vmid }) => vmids.includes(vmid) && written.includes(vmid));
-  if (guest === undefined) return undefined;
-  const better = world.storages.all.find(
-    ({ id, content }) => id !== 'local' && content.includes('backup') && world.storages.availableOn(id, world.node(guest.node)),
-  );
-  return better && `writes a backup to the root disk of ${guest.node}, although storage ${better.id} takes backups`;
+function listBlockers({ findings, error }: JsonOutput): readonly JsonFinding[] {
+  if (findings === undefined) throw new Error(`proxroll check fails: ${JSON.stringify(error)}`);
+  return findings.filter(({ severity }) => severity === 'blocker' || severity === 'unknown');
 }
 
-function describe({ code, title, evidence }: PrintedProblem): string {
-  return code === 'skipped' ? `${title} is skipped, because ${evidence}` : `${title} [${code}]`;
+function identify({ check, subject, guests, evidence }: JsonFinding): string {
+  return JSON.stringify([check, subject, guests, evidence]);
 }

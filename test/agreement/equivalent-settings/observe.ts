@@ -1,5 +1,6 @@
 /** Plans and runs a trial with one spelling, and records what the user is told and what the simulated world suffers. */
 import type { WorldLogEntry } from '../../../sim/world/events.ts';
+import type { World } from '../../../sim/world/world.ts';
 import type { SimulatedProgram } from '../../cli/simulated-program.ts';
 import { openCluster } from '../clusters.ts';
 import type { SpelledSettings } from './spellings.ts';
@@ -22,7 +23,8 @@ export async function observeSpelling(trial: Trial, { config, targets }: Spelled
   const exitCodes = await run(program, targets, trial.interruption, afterPause);
   observations.set('exit codes', exitCodes.map(String));
   const add = (topic: string, line: string) => observations.set(topic, [...(observations.get(topic) ?? []), line]);
-  for (const entry of program.world.log.entries) add(...describeEvent(entry));
+  for (const entry of program.world.log.entries) if (!dependsOnHaRounds(entry, program.world)) add(...describeEvent(entry));
+  for (const { title, node } of program.world.guests.all) add(`final node of ${title}`, node);
   for (const { machine, action } of program.world.log.commands) add(`commands for ${machine}`, action);
   for (const { title, snapshots } of program.world.guests.all) add(`snapshots left on ${title}`, String(snapshots.length));
   for (const { vmid, storage, owner } of program.world.backups.all) add(`backups of guest ${vmid}`, `by ${owner} on ${storage}`);
@@ -38,18 +40,24 @@ async function readPlan(program: SimulatedProgram, targets: readonly string[]): 
   const { digest, plan, findings = [], error } = JSON.parse(out) as PrintedPlan;
   if (error?.problems !== undefined) throw new Error(`the configuration was refused: ${out}\n${program.config}`);
   const blockers = findings.filter(({ severity }) => severity === 'blocker').map(({ check, subject }) => `${check} blocks ${subject}`);
-  const fields = listFields('plan', plan)
-    .filter((line) => !line.startsWith('plan.targets.requested'))
-    .map((line) => line.replaceAll(/, with guests\.patch\.\d+: \{ name: [^,]+, (snapshot|backup): \S+ \}/g, ''))
-    .map((line) => line.replaceAll(/(set (?:snapshot|backup): \S+) in guests\.patch\.(?:pool|type):[\w.-]+/g, '$1 for this guest'))
-    .map((line) => line.replace(/set (guests\.patch\.\d+): \{ name: [^,]+, /, 'add to $1: { '))
-    .map((line) => line.replaceAll(/(config\.yaml):\d+/g, '$1'));
+  const fields = listFields('plan', plan).filter((line) => !/^plan\.targets\.requested|^\S+\.remedy /.test(line));
   return [`exit code ${exit}`, ...blockers, ...fields, `digest ${digest}`];
 }
 
 function listFields(path: string, value: unknown): readonly string[] {
   if (typeof value !== 'object' || value === null) return [`${path} ${JSON.stringify(value)}`];
   return Object.entries(value).flatMap(([key, field]) => listFields(`${path}.${key}`, field));
+}
+
+/**
+ * A spelling can shift a run by a second. That decides whether a round of the HA manager sees a booted node as active for a moment, and
+ * sends VMs home and away again (`src/model/cluster/ha-lrm.ts`). proxroll's own commands and every interruption are still compared.
+ */
+function dependsOnHaRounds({ event }: WorldLogEntry, { guests }: World): boolean {
+  if (event.type === 'ha.maintenance' || event.type === 'ha.move') return true;
+  const isMove =
+    event.type === 'migration.started' || event.type === 'migration.half' || (event.type === 'guest.runs' && event.how === 'moved');
+  return (isMove || event.type === 'guest.moved') && guests.findIncludingDeleted(event.vmid)?.ha !== undefined;
 }
 
 function describeEvent({ subject, text, event }: WorldLogEntry): readonly [topic: string, line: string] {

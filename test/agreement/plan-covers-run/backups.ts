@@ -1,37 +1,26 @@
 /** Compares the backups of a run, their freezes and what they leave out with what was announced. */
 import type { World } from '../../../sim/world/world.ts';
-import type { SimGuest } from '../../../sim/guests/guest.ts';
+import { mentions, type JsonPlan, type NoticeFacts } from './announcements.ts';
 
-export interface ProtectionAnnouncement {
-  readonly view: string;
-  /** Only the plan names the storage and what a backup leaves out. */
-  readonly hasDetails: boolean;
-  /** Returns the text about one guest, which is empty if the guest is not mentioned. */
-  readonly describe: (title: string) => string;
-}
-
-export function listUnannouncedBackups(world: World, announcements: readonly ProtectionAnnouncement[]): readonly string[] {
-  return announcements.flatMap(({ view, hasDetails, describe }) =>
-    world.guests.all.flatMap((guest) =>
-      listRequiredPhrases(guest, world, hasDetails)
-        .filter(([, phrase]) => !phrase.test(describe(guest.title)))
-        .map(([what]) => `${guest.title} ${what}, but ${view} did not say so`),
-    ),
-  );
-}
-
-function listRequiredPhrases(guest: SimGuest, { log }: World, hasDetails: boolean): readonly (readonly [what: string, phrase: RegExp])[] {
-  return log.entries.flatMap(({ event }): readonly (readonly [string, RegExp])[] => {
-    if (!('vmid' in event) || event.vmid !== guest.vmid) return [];
-    if (event.type === 'guest.frozen') return [['was frozen', /freezes it while|frozen for the backup/]];
-    if (event.type !== 'backup.started') return [];
-    if (!hasDetails) return [['was backed up', /backup first/]];
-    const leftOut = Object.keys(guest.configLines).filter(
-      (key) => /^mp\d+$/.test(key) && guest.backedUpDisks.every((disk) => disk.key !== key),
-    );
-    return [
-      [`was backed up to ${event.storage}`, new RegExp(`backup to ${event.storage} first`)],
-      ...leftOut.map((key) => [`was backed up without ${key}`, new RegExp(`not in the backup: .*\\b${key}\\b`)] as const),
-    ];
+export function listUnannouncedBackups({ guests, log }: World, { plan }: JsonPlan, notice: NoticeFacts): readonly string[] {
+  return guests.all.flatMap(({ vmid, title, configLines, backedUpDisks }) => {
+    const planned = plan.machines?.find(({ guest }) => guest?.vmid === vmid)?.steps.find(({ backup }) => backup !== undefined)?.backup;
+    const leftOut = Object.keys(configLines).filter((key) => /^mp\d+$/.test(key) && backedUpDisks.every((disk) => disk.key !== key));
+    const expect = (isAnnounced: boolean, what: string, view: string) =>
+      isAnnounced ? [] : [`${title} ${what}, but ${view} did not say so`];
+    return log.entries.flatMap(({ event }) => {
+      if (!('vmid' in event) || event.vmid !== vmid) return [];
+      if (event.type === 'guest.frozen')
+        return [
+          ...expect(planned?.freeze === 'copy', 'was frozen', 'the plan'),
+          ...expect(mentions(notice['frozen for the backup'], title), 'was frozen', 'the advance notice'),
+        ];
+      if (event.type !== 'backup.started') return [];
+      return [
+        ...expect(planned?.storage === event.storage, `was backed up to ${event.storage}`, 'the plan'),
+        ...expect(mentions(notice['backup first'], title), 'was backed up', 'the advance notice'),
+        ...leftOut.flatMap((key) => expect(mentions(planned?.leftOut.join(' '), key), `was backed up without ${key}`, 'the plan')),
+      ];
+    });
   });
 }

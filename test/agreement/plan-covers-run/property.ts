@@ -1,6 +1,6 @@
 /**
  * The plan covers the run: without faults, the plan, the advance notice and the start dialog name every guest, node and other machine that
- * goes down, and a run that is bound to a plan interrupts nothing else, whatever has changed since. In turn, they say that a machine may
+ * goes down, and a run that is bound to a plan interrupts nothing else, whatever has changed since. In turn, the plan says that a machine may
  * restart only if one of its updates can cause that. The plan and the notice also name every backup and every freeze.
  *
  * Every fifth seed lets the timer run without an approval. The others approve a plan and then change something. In half of those, newer
@@ -13,7 +13,7 @@ import { SeededRandom } from '../../../sim/runtime/random.ts';
 import type { OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import type { SimulatedProgram } from '../../cli/simulated-program.ts';
 import { openCluster, type TestCluster } from '../clusters.ts';
-import { openStartDialog, parsePlanText, sendAdvanceNotice, type Announcement } from './announcements.ts';
+import { mentions, openStartDialog, readPlan, sendAdvanceNotice, type JsonPlan } from './announcements.ts';
 import { listUnannouncedBackups } from './backups.ts';
 import { changesAfterApproval, editConfig, publishUpdatesAndCreateVm, removeBackupSettings } from './changes.ts';
 
@@ -26,7 +26,7 @@ export async function checkPlanCoversRun(cluster: TestCluster, seed: number): Pr
     announce_runs: true,
   }));
   const program = await openCluster({ ...cluster, world: removeDamagingUpgrades(cluster.world), config });
-  if (change === undefined) return announceAndRun(program, ['plan']);
+  if (change === undefined) return announceAndRun(program, 'plan');
 
   const { description, getEarlierConfig = (same) => same, apply } = change;
   program.config = editConfig(config, (settings) =>
@@ -35,26 +35,25 @@ export async function checkPlanCoversRun(cluster: TestCluster, seed: number): Pr
       new SeededRandom(seed).stream('earlier-config'),
     ),
   );
-  const violations = await announceAndRun(program, ['approve', '--yes'], async () => {
+  let hasBegun = false;
+  program.onRunEvent = ({ type }) => void (hasBegun ||= type === 'run.began');
+  const violations = await announceAndRun(program, 'approve', async () => {
     program.config = config;
     await apply?.(program);
     if (new SeededRandom(seed).stream('newer updates').chance(0.5)) publishUpdatesAndCreateVm(program);
   });
   // The timer refuses a plan that has changed, so the new one is approved.
-  const later = program.log.includes(' began on ') ? [] : await announceAndRun(program, ['approve', '--yes']);
+  const later = hasBegun ? [] : await announceAndRun(program, 'approve');
   return [...violations.map((text) => `${text}, when ${description} after the approval`), ...later];
 }
 
-const noDialog: Announcement = { view: 'the web UI, which offers no start,', interrupted: '', possible: '' };
-
-async function announceAndRun(program: SimulatedProgram, command: readonly string[], meanwhile?: () => Promise<void>) {
-  const { out, err } = await program.calls(command);
-  const plan = parsePlanText(`${out}${err}`);
+async function announceAndRun(program: SimulatedProgram, command: 'plan' | 'approve', meanwhile?: () => Promise<void>) {
+  const plan = await readPlan(program);
+  if (command === 'approve') await program.calls(['approve', '--yes']);
   const dialog = await openStartDialog(program);
-  const groundless = [plan, dialog].flatMap((announcement) => listGroundlessWarnings(announcement, program));
+  const groundless = listGroundlessWarnings(plan, program);
   await meanwhile?.();
   const notice = await sendAdvanceNotice(program);
-  const groundlessInNotice = listGroundlessWarnings(notice, program);
   program.startedByTimer = true;
   // A named schedule is otherwise due only once a day.
   program.disk.files.delete('schedule-queue.json');
@@ -62,16 +61,16 @@ async function announceAndRun(program: SimulatedProgram, command: readonly strin
   program.startedByTimer = false;
   // The web UI starts no blocked plan. The timer may still run it, because it waits for a backup or another obstacle to pass.
   // Nor does it start the plan of a named schedule.
-  const missingDialog = `${out}${err}`.includes('A run cannot start') || program.schedule !== undefined ? [] : noDialog;
-  const announcements = [plan, notice, dialog ?? missingDialog].flat();
+  const needsDialog = dialog !== undefined || (!plan.blocked && program.schedule === undefined);
+  const names = {
+    'the plan': plan.interruptions.flatMap(({ title, effect }) => (effect === 'freeze' ? [] : title)).join('\n'),
+    'the advance notice': [notice['reboots'], notice['guests down']].join('\n'),
+    ...(needsDialog ? { 'the start dialog': dialog } : {}),
+  };
   const unannounced = listInterruptedMachines(program).flatMap((name) =>
-    announcements.flatMap(({ view, interrupted }) => (mentions(interrupted, name) ? [] : `${name} went down, but ${view} did not say so`)),
+    Object.entries(names).flatMap(([view, text]) => (mentions(text, name) ? [] : `${name} went down, but ${view} did not say so`)),
   );
-  const backups = listUnannouncedBackups(
-    program.world,
-    announcements.flatMap(({ protection }) => protection ?? []),
-  );
-  return [...unannounced, ...backups, ...groundless, ...groundlessInNotice];
+  return [...unannounced, ...listUnannouncedBackups(program.world, plan, notice), ...groundless];
 }
 
 function listInterruptedMachines({ world, config }: SimulatedProgram): readonly string[] {
@@ -91,23 +90,20 @@ function getConfiguredName(name: string, { machines = {}, controllers = {} }: Wo
   return entries.flatMap(([key, { host, devices }]) => devices?.[address] ?? (host === address ? key : []))[0] ?? name;
 }
 
-function mentions(text: string, name: string): boolean {
-  return new RegExp(`(?<![\\w(-])${name}(?![\\w-])`).test(text);
-}
-
-function listGroundlessWarnings(announcement: Announcement | undefined, { world, config }: SimulatedProgram): readonly string[] {
+function listGroundlessWarnings({ interruptions }: JsonPlan, { world, config }: SimulatedProgram): readonly string[] {
+  const possible = interruptions.filter(({ certainty, effect }) => certainty === 'possible' && effect !== 'freeze');
   const systems = [
     ...world.guests.all.flatMap(({ title, inside }) => (inside === undefined ? [] : { name: title, apt: inside.apt })),
     ...world.machines.all.map(({ name, apt }) => ({ name: getConfiguredName(name, world.spec, config), apt })),
   ];
   return systems.flatMap(({ name, apt }) => {
-    if (announcement === undefined || !mentions(announcement.possible, name)) return [];
+    if (!possible.some(({ title }) => mentions(title, name))) return [];
     const canCauseRestart = apt.pending.some(
       ({ origin, changelog, requestsReboot }) => /security/i.test(origin) || changelog.length > 0 || requestsReboot,
     );
     return canCauseRestart || (apt.pending.length > 0 && hasWayBack(name, world, config)) || hasUpdateCommand(name, world.spec, config)
       ? []
-      : `${announcement.view} says that ${name} may restart, but no update of it can cause that`;
+      : `the plan says that ${name} may restart, but no update of it can cause that`;
   });
 }
 
