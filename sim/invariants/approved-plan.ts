@@ -31,7 +31,10 @@ export function findBindingPlans(history: RunHistory, atMs: number): readonly Pl
   const isSpent = past
     .slice(before[0]?.journalLength ?? began, began)
     .some((entry) => entry.event.type === 'run.began' && (isRollback || startsRollback(entry)));
-  if ((admission.isConfirmed && !isSpent) || (isAdmittedAsTimerRun(history, past[began].atMs) && needsApproval))
+  // Nor does it bind a later run that the timer may begin with any plan.
+  const beganAtMs = past[began].atMs;
+  const isTimersOwn = !needsApproval && history.processes.filter((process) => process.atMs <= beganAtMs).at(-1)?.isStartedByTimer === true;
+  if ((admission.isConfirmed && !isSpent && !isTimersOwn) || (isAdmittedAsTimerRun(history, beganAtMs) && needsApproval))
     return [...before.map(({ plan }) => plan), ...during];
   if (!needsApproval || !wasResumedByTimer(history, atMs)) return undefined;
   // An operator's run that is bound to no plan may revise its own until the timer takes it over.

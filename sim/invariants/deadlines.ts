@@ -16,6 +16,9 @@ const slackMs = 15 * 60_000;
 /** The longest time that a run waits for storage to recover. */
 const maxResyncMs = 6 * 3_600_000;
 
+/** `deadlines.update` stops an idle command. One that keeps working gets this many times as long. */
+const busyUpdaterFactor = 12;
+
 export function checkDeadlinesMet(history: RunHistory): string | undefined {
   const lateStarts = splitIntoRuns(history.journal).flatMap((run) => findLateStart(run, history) ?? []);
   return findOverlongStep(history) ?? lateStarts[0] ?? findDisruptionOutsideWindows(history);
@@ -70,7 +73,14 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
         (event.headline.includes('has locked the guest') ||
           (/(refresh|fetch)$/.test(planned.kind) && event.headline.includes('its repositories to answer'))),
     );
+    const updater = facts
+      .flatMap(({ event, atMs: startMs }) =>
+        startMs <= atMs && event.type === 'update-command' && event.machine === planned.machine ? [event] : [],
+      )
+      .at(-1);
+    const isUpdaterAtWork = planned.kind.endsWith(':update-app') && updater?.isIdle === false;
     const allowedMs =
+      (isUpdaterAtWork ? (busyUpdaterFactor - 1) * config.deadlines.update * 60_000 : 0) +
       (hasAnnouncedWait ? config.deadlines.drain * 60_000 : 0) +
       getStepTimeoutAndRetryLimits(getStepHandler(planned, patchRunStages).traits, config).deadlineMs +
       slackMs +

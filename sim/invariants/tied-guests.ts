@@ -17,7 +17,7 @@ export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHis
     ({ services, nodes, strict }) => services.some((sid) => sid.endsWith(`:${vmid}`)) && (nodes === undefined || strict === true),
   );
   if (usesOwnNode(guest, world) || (isHa && isBound)) return true;
-  const home = world.node(findNodeAfterRecovery(vmid, atMs, history) ?? guest.home);
+  const home = world.node(findPresentNode(vmid, atMs, history) ?? guest.home);
   const others = world.nodes.filter((node) => node !== home);
   const isUnsuitable = (node: SimNode): boolean =>
     !readNodeSettings(node.name, history, atMs).receivesGuests || lacksEquipment(guest, home, node, world);
@@ -27,14 +27,13 @@ export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHis
   return others.every(isUnsuitable) || (isHa && (withReplica.length > 0 ? withReplica : others).some(isUnsuitable));
 }
 
-/** Returns the node on which the guest was started after it last lost power. The HA manager may have given it a new home. */
-function findNodeAfterRecovery(vmid: number, atMs: number, { facts }: RunHistory): string | undefined {
-  const events = facts.filter((fact) => fact.atMs <= atMs).map(({ event }) => event);
-  const lostAt = events
-    .map((event) => event.type === 'guest.stopped' && event.vmid === vmid && event.cause === 'power-loss')
-    .lastIndexOf(true);
-  if (lostAt === -1) return undefined;
-  return events.slice(lostAt).flatMap((event) => (event.type === 'guest.runs' && event.vmid === vmid ? [event.node] : []))[0];
+/** Returns the node on which the guest has last arrived or started. A person or the HA manager may have taken it from its first one. */
+function findPresentNode(vmid: number, atMs: number, { facts }: RunHistory): string | undefined {
+  return facts
+    .flatMap(({ event, atMs: eventMs }) =>
+      eventMs <= atMs && (event.type === 'guest.moved' || event.type === 'guest.runs') && event.vmid === vmid ? [event.node] : [],
+    )
+    .at(-1);
 }
 
 function usesOwnNode(guest: SimGuest, world: RunHistory['world']): boolean {

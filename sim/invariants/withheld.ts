@@ -33,5 +33,10 @@ export function listDueUpdates(machine: SimNode, world: World): readonly SimPend
   if (pins.length > 0) return resolveUpgrade(machine.apt, pins, false).packages;
   // A package that is not installed is no update. apt adds it only for one that needs it, and that one may be on hold.
   const isNeededBy = (name: string, items: readonly SimPendingPackage[]) => items.some(({ needs }) => needs.includes(name));
-  return upgradable.filter(({ name, from }) => from !== undefined || !isNeededBy(name, pending) || isNeededBy(name, upgradable));
+  const isWanted = ({ name, from }: SimPendingPackage, by: readonly SimPendingPackage[]) =>
+    from !== undefined || !isNeededBy(name, pending) || isNeededBy(name, by);
+  // A new package may need another, as a kernel series needs its kernel.
+  let due = upgradable;
+  while (!due.every((item) => isWanted(item, due))) due = due.filter((item, _index, all) => isWanted(item, all));
+  return due;
 }

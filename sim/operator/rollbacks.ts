@@ -23,7 +23,9 @@ function findHarmfulAdvice({ headline, evidence, advice }: PrintedProblem, world
   const words = new Set(`${headline} ${evidence}`.split(/[^\w.-]+/));
   const isAffected = damaged.some(({ name, osds, osdsDown, zfs, sickUnits }) => {
     if (command === 'ceph osd out') return osdsDown && (words.has(name) || osds.some((id) => words.has(`osd.${id}`)));
-    return words.has(name) && (command === 'zpool replace' ? zfs === 'degraded' : sickUnits.has('corosync'));
+    if (command === 'zpool replace') return words.has(name) && zfs === 'degraded';
+    // The headline may name further nodes.
+    return sickUnits.has('corosync') && [...advice.matchAll(/pvecm delnode ([\w-]+)/g)].some(([, removed]) => removed === name);
   });
   return isAffected ? command : undefined;
 }

@@ -173,7 +173,7 @@ export type WorldEvent =
   /** A machine outside the cluster goes down or comes up. */
   | { readonly type: 'machine'; readonly machine: string; readonly up: boolean }
   /** A datastore or file share starts or stops accepting clients. */
-  | { readonly type: 'update-command'; readonly machine: string; readonly job: string; readonly command: string }
+  | { readonly type: 'update-command'; readonly machine: string; readonly job: string; readonly command: string; readonly isIdle: boolean }
   | {
       readonly type: 'update-command.upgraded';
       readonly machine: string;

@@ -29,13 +29,14 @@ function startUpdateJob({ world, node, argv, stdin: code }: SimProcess): number 
   if (node.files.has(`${job}/log`) || findRunningJob(node) !== undefined) return 0;
   const command = describeCommand(job, code, script);
   world.log.recordCommand({ action: 'update-command', machine: node.name });
-  world.log.record({ type: 'update-command', machine: node.name, job, command });
   const { updatedBy = command } = node.updateCommand;
   const process = new SimProcess(world, node, [supervisorName, job], '');
   const application = findUpdatedApplication(world, node, command) ?? '';
   const own = node.applications[application]?.update ?? (updatedBy === command ? node.updateCommand : {});
   const behaviour = hasNewRelease(node, application) === false ? { forMs: 5000, unchanged: true } : own;
-  const timeoutMs = Number(timeoutS) * 1000 * (behaviour.isIdle === true ? 1 : maxDeadlineFactor);
+  const isIdle = behaviour.isIdle === true;
+  world.log.record({ type: 'update-command', machine: node.name, job, command, isIdle });
+  const timeoutMs = Number(timeoutS) * 1000 * (isIdle ? 1 : maxDeadlineFactor);
   const hasSameSoftware = checksumScript !== '' && updatedBy !== command;
   void superviseCommand(process, { ...behaviour, application, hasSameSoftware }, timeoutMs, aptPreferences);
   return 0;

@@ -2,10 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { damageByKind } from '../../../sim/faults/restart-damage.ts';
+import { findBindingPlans } from '../../../sim/invariants/approved-plan.ts';
+import { listDueUpdates } from '../../../sim/invariants/withheld.ts';
 import { listDisruptions } from '../../../sim/invariants/disruptions.ts';
 import type { RunHistory, TimedJournalEvent } from '../../../sim/invariants/history.ts';
 import { invariants } from '../../../sim/invariants/index.ts';
 import { findStopsByOperator } from '../../../sim/invariants/operator-stops.ts';
+import { separateOverlappingRuns } from '../../../sim/invariants/overlapping-runs.ts';
+import { RollbackTracker } from '../../../sim/operator/rollbacks.ts';
 import type { GuestStopCause } from '../../../sim/guests/stop-causes.ts';
 import type { FaultEffect, WorldCommand, WorldEvent } from '../../../sim/world/events.ts';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
@@ -577,4 +581,89 @@ test('invariant 30 does not take the due hook of one node for that of another', 
   const judgeNote = (note: string) => judge(30, buildHistory({}, [starts, finishes({ left: [note] })], config));
   assert.match(judgeNote('hook k8s after pve2 is due (undo it with: on pve1: /bin/true)') ?? '', /hook k8s for node pve1 started/);
   assert.equal(judgeNote('hook k8s after pve1 is due (undo it with: on pve1: /bin/true)'), undefined);
+});
+
+test('migrate-or-shutdown may shut an HA guest down only while the HA manager could send it to a forbidden node', () => {
+  const config = { guests: { policy: { all: 'migrate-or-shutdown' } }, nodes: { pve1: { receive_guests: false } } };
+  const judgeStop = (...entries: readonly Entry[]) => judge(2, buildHistory({ guests: { 101: haContainer } }, entries, config));
+  const away = arrives(101, 'pve1', 'pve3');
+  assert.equal(judgeStop(away, stops(101, 'pve3', 'shutdown')), undefined);
+  assert.equal(judgeStop(stops(101, 'pve1', 'shutdown')), 'ct 101 stopped on pve1: shutdown');
+  assert.equal(judgeStop(away, arrives(101, 'pve3', 'pve1'), stops(101, 'pve1', 'shutdown')), 'ct 101 stopped on pve1: shutdown');
+});
+
+test("an operator's confirmation binds a run of the timer only if the timer needs approvals", () => {
+  const isBound = (timer: string, isStartedByTimer: boolean): boolean => {
+    const history = buildHistory({}, [{ journal: runBegins }], { timer });
+    const processes = history.processes.map((process) => ({ ...process, isStartedByTimer }));
+    return findBindingPlans({ ...history, processes, admission: { ...history.admission, isConfirmed: true } }, Infinity) !== undefined;
+  };
+  assert.deepEqual([isBound('any-plan', true), isBound('any-plan', false), isBound('approved-plans', true)], [false, true, true]);
+});
+
+test('invariant 9 gives an update command twelve times its deadline only while it works', () => {
+  const machine = 'ct 101 (files)';
+  const step = { id: `guests/${machine}/update-app`, kind: 'guests:update-app', machine, why: '', awaited: '' } as const;
+  const judgeUpdate = (isIdle: boolean, hours: number) => {
+    const history = buildHistory({}, [
+      { journal: runBegins },
+      { journal: { type: 'steps.planned', wave: `turn:${machine}`, steps: [step] } },
+      { journal: { type: 'step.started', step: step.id, why: '', remembered: {} } },
+      { type: 'update-command', machine, job: 'job', command: 'update', isIdle },
+      { journal: { type: 'step.done', step: step.id, how: 'ran', tookMs: 0 } },
+    ]);
+    const journal = history.journal.map((entry) =>
+      entry.event.type === 'step.done' ? { ...entry, atMs: entry.atMs + hours * 3_600_000 - 120_000 } : entry,
+    );
+    return judge(9, { ...history, journal });
+  };
+  assert.equal(judgeUpdate(false, 4), undefined);
+  assert.equal(judgeUpdate(false, 5), `${step.id} took 5 h, but the limit is 4 h 35 min`);
+  assert.equal(judgeUpdate(true, 1), `${step.id} took 1 h, but the limit is 55 min`);
+});
+
+test('the new packages of a kernel series are due unless the package that brings them is on hold', () => {
+  const pending = [
+    { name: 'proxmox-default-kernel', from: '2.0.1', to: '2.1.0', needs: ['proxmox-kernel-7.0'] },
+    { name: 'proxmox-kernel-7.0', to: '7.0.2-1', needs: ['proxmox-kernel-7.0.2-1-pve-signed'] },
+    { name: 'proxmox-kernel-7.0.2-1-pve-signed', to: '7.0.2-1' },
+  ];
+  const countDue = (held: readonly string[]): number => {
+    const { world } = buildHistory({ nodes: { ...threeNodeWorld.nodes, pve1: { pending, held } } }, []);
+    return listDueUpdates(world.node('pve1'), world).length;
+  };
+  assert.deepEqual([countDue([]), countDue(['proxmox-default-kernel'])], [3, 0]);
+});
+
+test('the advice to remove a node is harmful only if the kernel has damaged that very node', () => {
+  const { world } = buildHistory({}, []);
+  world.node('pve1').kernelDamage = [() => undefined];
+  world.node('pve1').sickUnits.set('corosync', 'failed');
+  const judgeAdvice = (removed: string): readonly string[] => {
+    const tracker = new RollbackTracker();
+    const advice = `if it is gone: pvecm delnode ${removed}`;
+    tracker.onProblem({ kind: 'pause', code: 'check.blocked', step: '', headline: 'pve1 and pve2', evidence: '', advice }, world);
+    return tracker.listProblems([]);
+  };
+  assert.deepEqual(judgeAdvice('pve2'), []);
+  assert.deepEqual(judgeAdvice('pve1'), ['pvecm delnode is advised for damage that the kernel causes: pve1 and pve2']);
+});
+
+test('a paused run that another has passed is judged together with the rollback that takes it over', () => {
+  const listGroups = (handedOver: Pick<RunEventPayload<'run.abandoned'>, 'handedOver'>) => {
+    const finished: RunEvent = { type: 'run.finished', patched: [], left: [] };
+    const events: readonly (readonly [string, RunEvent])[] = [
+      ['paused', runBegins],
+      ['paused', { type: 'run.paused', code: 'asked', headline: '', evidence: '', advice: '' }],
+      ['passing', runBegins],
+      ['passing', finished],
+      ['paused', { type: 'run.abandoned', outstanding: [], ...handedOver }],
+      ['rollback', { ...runBegins, rollback: { kind: 'kernel', node: 'pve1', from: '2', to: '1', rejects: [] } }],
+      ['rollback', finished],
+    ];
+    const journal = events.map(([run, event], atMs) => ({ run, event, at: 0, atMs, wallMs: atMs, by: 'pve1' }));
+    return separateOverlappingRuns({ ...buildHistory({}, []), journal }).map((part) => [...new Set(part.journal.map(({ run }) => run))]);
+  };
+  assert.deepEqual(listGroups({ handedOver: 'pve1' }), [['paused', 'rollback'], ['passing']]);
+  assert.deepEqual(listGroups({}), [['paused'], ['passing', 'rollback']]);
 });
