@@ -44,7 +44,7 @@ export const configValueNotations: readonly ConfigValueNotation[] = [
     also: ['/etc/proxroll/secrets/discord'],
   },
   {
-    what: 'a mail address',
+    what: 'an email address',
     at: 'receivers: { me: { kind: mail, to: VALUE } }',
     plain: '[me@example.org]',
     also: ['Name <me@example.org>'],

@@ -162,7 +162,9 @@ async function createRunListener(runtime: Runtime, loaded: NotificationReceiverS
   if (Object.keys(runtime.config.receivers).length > 0) {
     const { createSiteNotifier } = await import('./cli/actions/notifications/site-notifier.ts');
     const sender = createSiteNotifier(runtime, loaded, log);
-    const alarms = createAlarmLog(store, (err) => log.warn({ err }, 'some receivers of an alarm may not be notified when its run ends'));
+    const alarms = createAlarmLog(store, (err) =>
+      log.warn({ err }, 'some notification targets of an alarm may not be notified when its run ends'),
+    );
     listeners.push(
       createNotificationListener(sender, clock, loaded.host, runtime.config.web_address, existsSync(webUiEnabledSymlink), alarms, runtime),
     );

@@ -210,7 +210,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The update command of {{ $labels.machine }} of {{ $labels.cluster }} has not succeeded for {{ $value | humanizeDuration }}'
-          description: 'It has declined, has failed or was not run. On the node where proxroll runs: proxroll report'
+          description: 'It has skipped its update, has failed or was not run. On the node where proxroll runs: proxroll report'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#docs/how-to/update-applications{{ end }}'
 
       - alert: ProxrollOutOfSupport

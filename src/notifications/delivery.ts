@@ -167,10 +167,10 @@ const httpFailureTexts: Readonly<Record<HttpRequestError['kind'], string>> = {
 const mailFailureTexts: Readonly<Record<MailError['kind'], string>> = {
   unreachable: 'cannot be reached',
   'no-answer': 'does not respond',
-  later: 'is not accepting mail at the moment',
+  later: 'is not accepting email at the moment',
   certificate: 'does not offer TLS with a trusted certificate',
   login: 'refused the login',
-  refused: 'refused the mail',
+  refused: 'refused the email',
 };
 
 function describeMailFailure(receiver: NotificationReceiver, { kind, message }: MailError): string {

@@ -147,7 +147,7 @@ export function createNotifier<Receiver extends Subscriber>(options: NotifierOpt
     resend();
     updateOutbox((entries) => [...entries, { id, receiver: receiver.name, claimedAtMs: clock.now(), message }]);
     if (queue.waiting.length >= maxQueueLength)
-      return onUndelivered({ receiver, message, why: `${maxQueueLength} messages are already queued for this receiver` });
+      return onUndelivered({ receiver, message, why: `${maxQueueLength} notifications are already queued for this target` });
     queue.waiting.push({ id, message, retryDelaysMs });
     queue.work ??= processQueue(queue);
   }

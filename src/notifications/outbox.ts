@@ -51,12 +51,12 @@ export function isUnclaimed({ claimedAtMs }: OutboxEntry, nowMs: number): boolea
 
 export function markAsDelayed(message: NotificationMessage): NotificationMessage {
   const time = formatDateTime(message.atMs);
-  const note = `This message of ${time} could not be delivered earlier, and may be out of date.`;
+  const note = `This notification of ${time} could not be delivered earlier, and may be out of date.`;
   const [first, ...rest] = sortParagraphs(message.plain ?? []);
   const lead: Paragraph | undefined = first && {
     level: first.level,
-    headline: `${first.headline} (delayed message of ${time.slice(0, 10)})`,
-    fullHeadline: `This message could not be delivered on ${time}, and may be out of date`,
+    headline: `${first.headline} (delayed notification of ${time.slice(0, 10)})`,
+    fullHeadline: `This notification could not be delivered on ${time}, and may be out of date`,
     advice: [{ text: 'Before you act on it, see what is still open', command: 'proxroll status' }],
     members: [
       { headline: `This is what it said: ${first.fullHeadline ?? first.headline}`, details: first.details, advice: first.advice },

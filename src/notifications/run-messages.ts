@@ -203,7 +203,9 @@ export function buildTestNotification(host: string, atMs: number): NotificationM
     atMs,
     outcome: 'test message',
     text: 'This is a test notification from proxroll. Nothing was changed.',
-    plain: [buildParagraph('success', 'This is a test message', ['messages from proxroll reach you here, and you need to do nothing'])],
+    plain: [
+      buildParagraph('success', 'This is a test notification', ['notifications from proxroll reach you here, and you need to do nothing']),
+    ],
     facts: toNotificationFacts(['next', 'nothing to do']),
   };
 }

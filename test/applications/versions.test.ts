@@ -19,7 +19,7 @@ test('makes no copy, runs no command and sends no email until there is a release
   assert.match(await site.show('metrics'), /application_info\{[^}]*application="sonarr"[^}]*installed="1\.0",available="1\.1"[^}]*\} 1 /);
   await site.morning(15);
   assert.deepEqual([site.countBackups(), site.commands], [1, ['recipe:community-scripts']]);
-  assert.match(await site.show('updates 100'), /sonarr \(community script\): 1\.1 is up to date, last updated 2026-04-08/);
+  assert.match(await site.show('updates 100'), /sonarr \(Helper-Script\): 1\.1 is up to date, last updated 2026-04-08/);
   assert.doesNotMatch(await site.show('updates 100'), /no successful update/);
   assert.match(await site.show('history'), /1 guest, 0 packages, 1 application, 0 reboots/);
   assert.match(await site.show('history 100'), /verified: 0 packages, 1 application .*application sonarr 1\.0 1\.1/);
@@ -55,7 +55,7 @@ for (const [what, update] of [
   test(`says once that an application without a check waits for its owner, who has rolled back its ${what}`, async () => {
     const site = await installSite({ 100: scripted('plex', { released: '1.1', hasNoCheck: true, update }) }, { snapshot: 'keep' });
     await site.morning(5);
-    assert.match(await site.show('rollback 100 --yes'), /takes back the update of application plex/);
+    assert.match(await site.show('rollback 100 --yes'), /undoes the update of application plex/);
     await site.morning(7);
     const mails = site.listMails().filter((mail) => /cannot update plex .*waits for a run that names its machine/.test(mail));
     assert.deepEqual([mails.length, site.commands.length], [1, 1]);

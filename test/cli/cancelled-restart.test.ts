@@ -23,7 +23,7 @@ test('a restart for reboot: always that a cancellation leaves out is remaining w
   assert.deepEqual(program.world.guest(110).interruptions, []);
   for (const command of ['status --verbose', 'report --verbose']) {
     const text = (await program.calls(command.split(' '))).out.replaceAll(/\s+/g, ' ');
-    assert.match(text, /its planned restart was left out \(reboot: always\); next: on pve1: pct reboot 110/);
+    assert.match(text, /its planned restart was skipped \(reboot: always\); next: on pve1: pct reboot 110/);
     assert.match(text, /0 of 1 guest done/);
   }
 });

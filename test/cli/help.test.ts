@@ -46,7 +46,7 @@ const helps: readonly [argv: string, text: string][] = [
     When something is wrong:
       check [machine...]     check whether a run can start, and list any problems
                              that prevent it
-      rollback <machine>     take back a guest's last update, or a node's kernel or
+      rollback <machine>     roll back a guest's last update, or a node's kernel or
                              package
       dismiss <machine...>   stop a machine's reminders until their cause changes
 

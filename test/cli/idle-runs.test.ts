@@ -69,10 +69,10 @@ test('says that a skipped guest is left out once it is stopped or excluded', asy
   assert.deepEqual(await runNight(Exit.incomplete), ['Work on 2 guests has started', 'shop was not patched']);
   program.world.guest(111).status = 'stopped';
   assert.deepEqual(await runNight(Exit.incomplete), [
-    'wiki is now left out, because the guest is stopped, and only running guests are patched',
+    'wiki is now skipped, because the guest is stopped, and only running guests are patched',
   ]);
   program.config = program.config.replace('110: shop', '110: false');
-  assert.deepEqual(await runNight(), ['shop is now left out, because its schedule no longer selects it']);
+  assert.deepEqual(await runNight(), ['shop is now skipped, because its schedule no longer selects it']);
 });
 
 test('says that a skipped guest is left out if a refresh finds it excluded', async () => {
@@ -82,7 +82,7 @@ test('says that a skipped guest is left out if a refresh finds it excluded', asy
   await runNight(Exit.incomplete);
   program.config = program.config.replace('110: shop', '110: false');
   await program.calls(['updates', '--refresh']);
-  assert.deepEqual(sent, ['shop is now left out, because it is excluded from patching']);
+  assert.deepEqual(sent, ['shop is now skipped, because it is excluded from patching']);
 });
 
 test('does not repeat the warning of a run that has patched something', async () => {

@@ -28,7 +28,7 @@ test('data that a rollback has saved is not called discarded', async () => {
   const site = await createSite('true');
   site.breakAtNextUpgrade(101);
   const { progress, result } = await runWiki(site);
-  assert.match(result.replaceAll(/\s+/g, ' '), /^wiki was rolled back and works.* Its changes from 04:00 to 04:0\d were set aside\./);
+  assert.match(result.replaceAll(/\s+/g, ' '), /^wiki was rolled back and works.* Its changes from 04:00 to 04:0\d were rolled back too\./);
   assert.doesNotMatch(result, /;/);
   assert.doesNotMatch(`${progress}${result}${(await site.program.calls(['report'])).out}`, /discarded/);
   assert.doesNotMatch(`${progress}${result}`, /next:|remaining:/);

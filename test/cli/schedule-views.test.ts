@@ -307,7 +307,7 @@ test('with upgrade: command, a run whose update command declines is no success o
     const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
     assert.deepEqual([lastRun?.outcome, lastSuccessAtMs], ['finished', undefined]);
   }
-  assert.match(await type('status --verbose'), /ct 110 \(wiki\): not patched, .* the update command declined to update \(exit code 75/);
+  assert.match(await type('status --verbose'), /ct 110 \(wiki\): not patched, .* the update command skipped its update \(exit code 75/);
   assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-03T03:00'));
   wiki.updateCommand = {};
   await fireTimer('2026-03-04T03:00');

@@ -60,7 +60,7 @@ test('gives both ends of what a rollback has discarded, days later', async () =>
   const text = (await readLines(site)).join(' ').replaceAll(/ +/g, ' ');
   assert.match(
     text,
-    /wiki was rolled back and works, but lacks security fixes .* Its changes from 03:00 to 03:0\d on 2 Mar were set aside\./,
+    /wiki was rolled back and works, but lacks security fixes .* Its changes from 03:00 to 03:0\d on 2 Mar were rolled back too\./,
   );
   assert.match(text, /missing since 2 Mar\..* Runs will try the next version by themselves\..* proxroll reject --lift --machine 101/);
   assert.doesNotMatch(text, /UTC|everything written|needs doing|wiki\)? failed/);

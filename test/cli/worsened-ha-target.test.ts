@@ -67,6 +67,6 @@ test('the kernel that may repair the node is installed, and the HA guests go whe
 test('a fault during the moves that the HA manager has ordered pauses the run before the upgrade', async () => {
   const { world, read } = await createSite({ config: '' });
   world.log.listen(({ event }) => event.type === 'migration.started' && world.node('pve3').kernelErrors.push(hang));
-  assert.match(await read('run --yes'), /The kernel of pve3 has logged new errors since its turn, so pve2 has to wait/);
+  assert.match(await read('run --yes'), /The kernel of pve3 has logged new errors since its update, so pve2 has to wait/);
   assert.match(await read('status --verbose'), /pve2 paused.*packages unchanged.*the kernel of pve3 has logged new errors/);
 });

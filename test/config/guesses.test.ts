@@ -82,7 +82,7 @@ const refused: readonly (readonly [text: string, ending: string])[] = [
     'the keys here are for, only, before, after, timeout_minutes, retry_minutes. For details: proxroll explain hooks',
   ],
   ['guests: { patch: { dns: { colour: red } } }', 'update, hold_paths. For details: proxroll explain guests.patch'],
-  ['nodes: { pve3: { patch: manual } }', 'To patch a node only by hand, give each schedule that covers it targets that leave it out'],
+  ['nodes: { pve3: { patch: manual } }', 'To patch a node only by hand, give each schedule that covers it targets that exclude it'],
   ['guests: { reboot: never }', 'this is set below a selector: `patch: { type:ct: { reboot: … } }`'],
   ['machines: { a: { kind: linux, host: a, order: 1 } }', 'did you mean machines.a.wave?'],
   ['receivers: { a: { kind: mail, to: root, host: a } }', 'move it below receivers.a.smtp'],

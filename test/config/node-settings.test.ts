@@ -48,8 +48,8 @@ for (const [text, nodes] of spellings) test(`reads ${JSON.stringify(text)}`, () 
 const mistakes: readonly (readonly [text: string, problem: RegExp])[] = [
   ['nodes: none', /^\/c.yaml:1:8: nodes must be settings such as \{ pve2: \{ reboot: never \} \}/],
   ['nodes: [pve1, pve2]', /nodes must be settings such as .* not a list/],
-  ['nodes: { pve2: false }', /to leave this node out, write \{ patch: false \}/],
-  ['nodes: { pve2: { exclude: true } }', /unknown key nodes.pve2.exclude: to leave a node out, write `patch: false`/],
+  ['nodes: { pve2: false }', /to exclude this node, write \{ patch: false \}/],
+  ['nodes: { pve2: { exclude: true } }', /unknown key nodes.pve2.exclude: to exclude a node, write `patch: false`/],
   ['nodes: { pve2: { drain: always } }', /unknown key nodes.pve2.drain: the keys here are reboot, upgrade,/],
   ['nodes: { pve2: { rebot: never } }', /did you mean nodes.pve2.reboot\?/],
   ['nodes: { pve2: { reboot: true } }', /write when-needed to reboot only if/],

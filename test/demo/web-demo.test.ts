@@ -30,7 +30,7 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
 
   test("shows an application's pending update, and the one of last week", async () => {
     const text = getPageText((await send('GET', '/machines/guest/125', { host: 'localhost:1234' })).body);
-    assert.match(text, /gallery community script 1\.8\.2 updated .* ago 1\.9\.0 the next run updates it .* gallery 1\.8\.1 → 1\.8\.2/i);
+    assert.match(text, /gallery Helper-Script 1\.8\.2 updated .* ago 1\.9\.0 the next run updates it .* gallery 1\.8\.1 → 1\.8\.2/i);
   });
 
   test('does not send its visitor to a Proxmox VE that does not exist for the manual', async () => {
@@ -93,7 +93,7 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
       await tab.locator('.inventory tr', { hasText: /^pve2 nodeUp to date/ }).waitFor();
       assert.deepEqual((await runAxe(tab)).violations, []);
       await tab.getByRole('link', { name: 'gallery', exact: true }).click();
-      await tab.locator('tr', { hasText: /^gallery community script\s*1\.9\.0 updated .*Up to date/s }).waitFor();
+      await tab.locator('tr', { hasText: /^gallery Helper-Script\s*1\.9\.0 updated .*Up to date/s }).waitFor();
       await tab.goBack();
       await tab.getByRole('link', { name: 'dns', exact: true }).click();
       await press('Plan a rollback');

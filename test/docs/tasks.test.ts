@@ -80,7 +80,7 @@ testTask('Patch every week, with messages on your phone', {
     assert.equal(await (await reader.open()).runs(), 0);
     assert.deepEqual(listKernels(reader.world), [newKernel, newKernel]);
     assert.deepEqual(listTitles(), [
-      'This is a test message (pve1)',
+      'This is a test notification (pve1)',
       '2 nodes, 2 guests and 1 external machine will be patched on Sun 05:00 (shop)',
       '2 nodes, 2 guests and 1 external machine were patched (shop)',
     ]);

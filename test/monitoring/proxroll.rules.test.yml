@@ -186,7 +186,7 @@ tests:
             exp_annotations:
               summary: The update command of ct 110 (dns1) of homelab has not succeeded for 9d 0h 0m 0s
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#docs/how-to/update-applications
-              description: 'It has declined, has failed or was not run. On the node where proxroll runs: proxroll report'
+              description: 'It has skipped its update, has failed or was not run. On the node where proxroll runs: proxroll report'
 
   - name: a start that was refused must be told, with and without an earlier run, until a run begins
     interval: 5m

@@ -112,11 +112,11 @@ test('a bad night begins with what is down, and fits into a push of 60 words and
   assert.match(push, /^jellyfin is down after its update \(pve1, nightly\)\n/);
   for (const text of [push, mail]) {
     assert.match(text, /undo the update and everything else since 03:0\d, run:\n {4}proxroll rollback 102 --snapshot usb:backup\/\S+\n/);
-    assert.match(text, /vaultwarden was rolled back and works\..* Its changes from 03:0\d to 03:\d\d were set aside\./);
+    assert.match(text, /vaultwarden was rolled back and works\..* Its changes from 03:0\d to 03:\d\d were rolled back too\./);
     assert.match(text, /pihole was not patched\.[^]*\n {4}proxroll report RUN/);
     assert.doesNotMatch(text, /;|UTC|remaining:|next:|minecraft|cluster/);
   }
-  assert.match(mail, /kept until you delete it\. If you miss any, see:\n {4}proxroll saves 104/);
+  assert.match(mail, /kept until you delete it\. To recover it, run:\n {4}proxroll saves 104/);
   assert.match(mail, /\n2 guests were patched\.\n\nproxroll wrote this/);
   assert.deepEqual(listPriorities(message), [5, 8, false, undefined]);
 });
@@ -148,7 +148,7 @@ test('a guest that works again wakes nobody, and its reminder gives the loss as 
   const site = await passNight({ 104: buildDoomedContainer('wiki') }, 'guests.patch: { wiki: { snapshot: true } }');
   const result = readLastMessage(site);
   assert.match(result.push, /^wiki was rolled back and works \(/);
-  assert.match(result.mail, /That update is a security fix, which later runs leave out for now\. .* a weekly reminder/);
+  assert.match(result.mail, /That update is a security fix, which later runs skip for now\. .* a weekly reminder/);
   assert.doesNotMatch(result.mail, /needs nothing from you/);
   assert.deepEqual([result.message.severity, ...listPriorities(result.message)], ['error', 2, 2, true, undefined]);
   await site.program.clock.pass(7 * 86_400_000);

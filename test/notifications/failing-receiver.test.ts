@@ -53,14 +53,20 @@ test('status, the metrics and the other receivers show a receiver that has faile
   await refreshAfter(2);
   const status = await program.calls(['status']);
   assert.equal(status.exit, 6);
-  assert.match(status.out, /^Notifications are not being delivered\.[^]*receiver office is not getting its messages[^]*refused the login/);
+  assert.match(
+    status.out,
+    /^Notifications are not being delivered\.[^]*receiver office is not getting its notifications[^]*refused the login/,
+  );
   assert.match((await program.calls(['metrics'])).out, /^proxroll_problem_since\S+machine="receiver office",kind="receiver"/m);
   await refreshAfter(24);
   await refreshAfter(24);
   assert.equal(pushes.length, 1);
-  assert.match(pushes[0] ?? '', /^receiver office is not getting its messages[^]*535 authentication failed[^]*\n {4}proxroll notify test/);
+  assert.match(
+    pushes[0] ?? '',
+    /^receiver office is not getting its notifications[^]*535 authentication failed[^]*\n {4}proxroll notify test/,
+  );
   await refreshAfter(6 * 24);
-  assert.match(pushes[1] ?? '', /^receiver office is not getting its messages \(reminder after 9 days\)/);
+  assert.match(pushes[1] ?? '', /^receiver office is not getting its notifications \(reminder after 9 days\)/);
   server.isUp = true;
   await refreshAfter(24);
   assert.deepEqual(await listProblems(), []);
@@ -88,13 +94,13 @@ test('a failed test opens the problem of its receiver at once', async () => {
   const { program, listProblems } = await createSite(office, phone);
   await program.calls(['notify', 'test']);
   assert.deepEqual(await listProblems(), ['receiver office/receiver']);
-  assert.match((await program.calls(['status'])).out, /receiver office is not getting its messages[^]*refused the login/);
+  assert.match((await program.calls(['status'])).out, /receiver office is not getting its notifications[^]*refused the login/);
 });
 
 test('root gets a weekly mail if the only receiver fails, until messages are turned off', async () => {
   const { program, rootMails, refreshAfter, listProblems } = await createSite(office);
   for (const hours of [25, 24]) await refreshAfter(hours);
-  assert.deepEqual(rootMails, ['receiver office is not getting its messages (pve1) [proxroll]']);
+  assert.deepEqual(rootMails, ['receiver office is not getting its notifications (pve1) [proxroll]']);
   await refreshAfter(7 * 24);
   assert.equal(rootMails.length, 2);
   program.config = formatConfig();
@@ -105,7 +111,7 @@ test('root gets a weekly mail if the only receiver fails, until messages are tur
 test('a receiver whose secret cannot be read is failing too', async () => {
   const { program, refreshAfter } = await createSite('chat: { kind: discord, url: { env: MISSING_URL } }');
   await refreshAfter(25);
-  assert.match((await program.calls(['status'])).out, /receiver chat is not getting its messages[^]*MISSING_URL/);
+  assert.match((await program.calls(['status'])).out, /receiver chat is not getting its notifications[^]*MISSING_URL/);
 });
 
 test('a message that a working receiver keeps refusing does not reopen its problem', () => {

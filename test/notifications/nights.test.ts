@@ -84,7 +84,7 @@ test('an error arrives once mail works again, and has its commands on their own 
   assert.equal(mails.length, 1);
   await refresh(9);
   assert.deepEqual(listSubjects(), [
-    'apps could not be updated (delayed message of 2026-03-02)',
+    'apps could not be updated (delayed notification of 2026-03-02)',
     'apps could not be updated (reminder after 7 days)',
   ]);
   for (const { text, html } of mails) {

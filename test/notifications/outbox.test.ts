@@ -78,7 +78,7 @@ test('leaves a message to the process that is sending it, unless that has died',
   await site.clock.pass(hourMs);
   await site.run();
   assert.deepEqual(site.arrived, { office: ['broken'], phone: ['broken'] });
-  assert.match(site.lastText, /^This message of 2026-.* could not be delivered earlier/);
+  assert.match(site.lastText, /^This notification of 2026-.* could not be delivered earlier/);
 });
 
 for (const [hours, expected] of [

@@ -160,7 +160,7 @@ test('notify test reaches real servers with all three kinds of secret, none pass
     { HOOK: `${c}/api/webhooks/1/Token-of-env`, CREDENTIALS_DIRECTORY: credentials },
   );
   await Promise.all(services.map((service) => service.close()));
-  assert.deepEqual(lines, ['phone (ntfy): message sent', 'own (gotify): message sent', 'channel (discord): message sent']);
+  assert.deepEqual(lines, ['phone (ntfy): notification sent', 'own (gotify): notification sent', 'channel (discord): notification sent']);
   assert.equal(exit, 0);
   assert.deepEqual(
     [ntfy, gotify, discord].map(({ kept }) => kept.length),

@@ -69,7 +69,7 @@ test('says that saved changes were set aside, and keeps the name of a program', 
   const facts = { rollback: { ...rollback, fromMs: at(11, 180), toMs: at(11, 182) + 1 }, isSaved: true } as const;
   assert.deepEqual(describeProblem({ ...base, kind: 'failure', facts }, at(11, 600)).details, [
     'apt-get failed.',
-    'Its changes from 03:00 to 03:03 were set aside.',
+    'Its changes from 03:00 to 03:03 were rolled back too.',
   ]);
 });
 

@@ -91,7 +91,7 @@ for (const system of ['debian', 'fedora', 'alpine']) {
     assert.deepEqual([installed(web, 'zlib'), installed(web, 'nginx')], ['1-1', '1-1']);
     assert.match(
       text,
-      /so nginx must wait too|dnf cannot install an update that needs a rejected version|apk cannot leave out the rejected zlib/,
+      /so nginx must wait too|dnf cannot install an update that needs a rejected version|apk cannot exclude the rejected zlib/,
     );
   });
 }

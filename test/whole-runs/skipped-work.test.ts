@@ -122,7 +122,7 @@ test('a refresh drops the advice to remove a node that has returned', async () =
   program.world.nodeCameUp('pve3');
   assert.equal(
     await refreshProblems(program),
-    'pve2: it was skipped for an obstacle, but nothing is in the way any more; you need not act, because the next scheduled run catches up; to do that now: proxroll run --node pve2 --now',
+    'pve2: it was skipped for a blocker, but nothing is in the way any more; you need not act, because the next scheduled run catches up; to do that now: proxroll run --node pve2 --now',
   );
 });
 

@@ -92,7 +92,7 @@ docker compose run --detach --name by-hand db && cd /opt/down && docker compose 
     newImages: { app: scripts.serve },
     projects: { first: { app: service('gone') }, second: { app: service('app') } },
     prepare: 'rm -r /var/lib/docker-registry/docker/registry/v2/repositories/gone',
-    reported: /unpulled.*declined.*manifest unknown/,
+    reported: /unpulled.*skipped its update.*manifest unknown/,
     boots: 1,
     containers: {
       'first-app-1': ['untouched', 'a service whose pull fails keeps running'],
@@ -134,7 +134,7 @@ docker compose run --detach --name by-hand db && cd /opt/down && docker compose 
     newImages: { app: scripts.serve },
     projects: { edited: { app: service('app') }, current: { app: service('same'), job: image('job') } },
     prepare: 'sed -i s/unless-stopped/always/ /opt/edited/compose.yaml',
-    reported: /options.*declined.*edited-app-1 was started with other settings.*--force-recreate/,
+    reported: /options.*skipped its update.*edited-app-1 was started with other settings.*--force-recreate/,
     boots: 1,
     containers: {
       'edited-app-1': ['untouched', 'a project whose file was edited after its start is declined'],

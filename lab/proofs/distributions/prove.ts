@@ -51,7 +51,7 @@ const runSituations: readonly RunSituation[] = [
     version: 2,
     restarts: 0,
     exitCode: 0,
-    reported: /declined.*(failed retrieving file|could not refresh all repositories)/,
+    reported: /skipped its update.*(failed retrieving file|could not refresh all repositories)/,
   },
   {
     title: 'a held lock',
@@ -60,7 +60,7 @@ const runSituations: readonly RunSituation[] = [
     version: 2,
     restarts: 0,
     exitCode: 0,
-    reported: /declined.*another program holds/,
+    reported: /skipped its update.*another program holds/,
   },
 ];
 

@@ -138,9 +138,9 @@ async function verifyTypo(node: CalendarNode, expect: Expect): Promise<void> {
   const config = { schedules: { light: createLightSchedule('first sunday 04:00') } };
   await node.saveConfig(config);
   await node.saveConfig({ ...config, rebot: 'never' });
-  expect('root gets mail when a typo is saved', await node.takeMail(), /Subject: proxroll cannot use its configuration[^]*rebot/);
+  expect('root gets an email when a typo is saved', await node.takeMail(), /Subject: proxroll cannot use its configuration[^]*rebot/);
   await node.passTime(`${getDateInNextYear(11)} 04:00`, false);
-  expect('root gets mail about the lost start', await node.takeMail(), /Subject: proxroll.service has failed[^]*rebot/);
+  expect('root gets an email about the lost start', await node.takeMail(), /Subject: proxroll.service has failed[^]*rebot/);
   await node.saveConfig(config);
   expect('status says why it was lost', await node.type('proxroll status'), /the start was missed, because the service failed.*rebot/);
 }

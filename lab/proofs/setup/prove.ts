@@ -155,7 +155,7 @@ async function verifyScheduledNodes(site: Site): Promise<void> {
   await node.takeMail();
   const { questions, exitCode } = await typeInTerminal(cluster, 'proxroll setup', [enter, `y${enter}`, enter, enter]);
   expect('schedule: setup succeeds after four questions', `${questions.length} ${exitCode}`, /^4 0$/);
-  expect("schedule: the test message arrives in root's mail", await node.takeMail(), /^To: root$.*^Subject: [^\n]*test/ims);
+  expect("schedule: the test message arrives in root's email", await node.takeMail(), /^To: root$.*^Subject: [^\n]*test/ims);
   await publishFix(site, 3);
   await cluster.repository.publish('v2');
   await passNight(site, secondSunday);

@@ -70,7 +70,7 @@ export const trials: Readonly<Record<string, Trial>> = {
   },
   'run-thin-threshold': {
     ...{ setup: { ...thinPool, threshold: 50 }, guests: brokenGuest, faults: { [afterUpgrade]: useTo(55) } },
-    ...{ content: 'changed', says: /threshold/, beforeAdvice: useTo(10), refusal: /no room for a second snapshot/ },
+    ...{ content: 'changed', says: /threshold/, beforeAdvice: useTo(10), refusal: /no space for a second snapshot/ },
   },
   'run-thin-fills-and-is-freed': {
     ...{ setup: thinPool, guests: brokenGuest, content: 'original' },

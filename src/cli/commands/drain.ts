@@ -37,7 +37,9 @@ interface DrainOptions extends UndrainOptions {
 
 export function addDrainCommands(program: Command, session: CliSession): void {
   addReasonOption(
-    addAcceptOption(program.command('drain <node>').description('empty a node for maintenance, by migrating or shutting down its guests')),
+    addAcceptOption(
+      program.command('drain <node>').description('put a node into maintenance mode, by migrating or shutting down its guests'),
+    ),
   )
     .option('--if-needed', 'succeed without a change if the node is already drained, and still empty')
     .option('--dry-run', 'show the plan without changing anything')

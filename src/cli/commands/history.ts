@@ -240,7 +240,7 @@ async function showGuest(session: CliSession, guest: GuestFingerprint, json: boo
   const actions = await session.connectForRecords();
   const found = await actions.mapRuns((run) => {
     if (run.kind === 'read') return findGuestPatch(run.state, guest) ?? [];
-    session.printNotice(`Run ${run.run} is left out, because its journal is damaged.`);
+    session.printNotice(`Run ${run.run} is skipped, because its journal is damaged.`);
     return [];
   });
   const patches = found.flat().reverse();

@@ -17,8 +17,8 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
     .action(() => announceNextRuns(session));
   notify
     .command('test')
-    .description('send a test message to all receivers, or to those named, and show the result for each')
-    .argument('[receiver...]', 'receiver names from the configuration')
+    .description('send a test notification to all notification targets, or to those named, and show the result for each')
+    .argument('[receiver...]', 'names under `receivers` in the configuration')
     .option('--json', 'print the result as JSON')
     .action((requested: readonly string[], { json }: { json?: true }) => testReceivers(session, requested, json));
 }
@@ -29,20 +29,20 @@ export async function testReceivers(session: CliSession, names: readonly string[
   const unknownNames = names.filter((name) => !known.includes(name));
   if (known.length === 0)
     throw new CommandRefusedError(
-      'the configuration has no receivers, so no message was sent',
+      'the configuration has no notification targets, so nothing was sent',
       '',
       'add one under `receivers`; see docs/notifications.md for the settings',
     );
   if (unknownNames.length > 0)
     throw new CommandRefusedError(
-      `there is no receiver ${unknownNames.join(', ')}`,
-      `configured receivers: ${known.join(', ')}`,
-      'name one of the configured receivers, or omit the name to test all of them',
+      `there is no notification target ${unknownNames.join(', ')}`,
+      `configured targets: ${known.join(', ')}`,
+      'name one of the configured targets, or omit the name to test all of them',
     );
   const { environment } = session;
   const loaded = await environment.loadReceivers(config);
   const message = buildTestNotification(loaded.host, environment.clock.now());
-  const results = await session.progress.during('Sending the test message', () =>
+  const results = await session.progress.during('Sending the test notification', () =>
     Promise.all(
       known
         .filter((name) => names.length === 0 || names.includes(name))
@@ -57,7 +57,7 @@ export async function testReceivers(session: CliSession, names: readonly string[
   if (json) session.printJson(notificationTestOutput, results);
   else
     for (const { receiver, kind, delivered, why = '' } of results)
-      session.print(`${receiver} (${kind}): ${delivered ? 'message sent' : `failed: ${why}`}`);
+      session.print(`${receiver} (${kind}): ${delivered ? 'notification sent' : `failed: ${why}`}`);
   session.exit = results.every(({ delivered }) => delivered) ? Exit.ok : Exit.usage;
 }
 

@@ -135,7 +135,7 @@ async function reject(session: CliSession, target: RejectionTarget, options: Rej
   session.print(sentences.flatMap((sentence) => wrapWithIndent('', sentence, session.textOptions().width)).join('\n'));
   const node = installedOn.find(({ isNode }) => isNode)?.machine;
   if (node !== undefined && findProtectedProduct(target.package) === undefined)
-    session.print(`To take it back from a node: ${formatRollbackCommand(buildRollbackRequest(node, target))}`);
+    session.print(`To roll it back on a node: ${formatRollbackCommand(buildRollbackRequest(node, target))}`);
   const version = /[*~^]/.test(target.version) ? `'${target.version}'` : target.version;
   const scope = machine === undefined ? '' : ` --machine ${machine}`;
   if (getKernelSeriesPackage(target.package) !== undefined && target.version.includes('*'))

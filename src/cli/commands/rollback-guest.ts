@@ -40,7 +40,7 @@ export async function rollBackGuest(session: CliSession, actions: CliActions, gu
   const isFinal = rollback.skipsSave === true;
   if (!yes && saves.some(({ kind }) => kind === 'backup'))
     session.printNotice('If you need nothing from its present state, --no-save spares the time of that backup.');
-  const loss = `${isFinal ? 'permanently lose' : 'set aside its'} changes since ${formatZonedDateTime(rollback.snapshotAtMs)}`;
+  const loss = `${isFinal ? 'permanently lose' : 'undo its'} changes since ${formatZonedDateTime(rollback.snapshotAtMs)}`;
   const question =
     rollback.resumes === undefined ? `Roll back ${rollback.title}, and ${loss}?` : `Finish the restore of ${rollback.title}?`;
   if (!yes && !(await session.confirm(question))) {

@@ -28,7 +28,7 @@ interface RollbackOptions extends GuestRollbackOptions {
 export function addRollbackCommand(program: Command, session: CliSession): void {
   const command = program
     .command('rollback <machine>')
-    .description("take back a guest's last update, or a node's kernel or package")
+    .description("roll back a guest's last update, or a node's kernel or package")
     .option('--snapshot <name>', "for a guest: an older one of proxroll's snapshots or backups")
     .option('--no-save', 'for a guest: discard its present state without saving it first')
     .option('--package <name>', 'for a node: the bad package, which returns to its version from before the last run, or the bad kernel');
@@ -73,13 +73,13 @@ async function rollBack(session: CliSession, word: string, options: RollbackOpti
     throw new CommandRefusedError(
       `${node} is a node, and has no snapshots`,
       '',
-      `leave out ${snapshot === undefined ? '--no-save' : '--snapshot'}`,
+      `omit ${snapshot === undefined ? '--no-save' : '--snapshot'}`,
     );
   if (!isNode && name !== undefined)
     throw new CommandRefusedError(
       `there is no node ${toSingleLine(node, 100)}, and a guest can only go back as a whole`,
       '',
-      'give the name of a node, or leave out --package',
+      'give the name of a node, or omit --package',
       Exit.blocked,
     );
   if (!isNode) return rollBackGuest(session, actions, node, options);

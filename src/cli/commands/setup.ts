@@ -15,7 +15,7 @@ export function addSetupCommand(program: Command, session: CliSession): void {
     )
     .addOption(new Option('--nodes <answer>', 'patch and reboot the nodes on a schedule, or when you say').choices(['schedule', 'manual']))
     .addOption(new Option('--applications <answer>', 'also update Helper-Scripts, Compose projects and Pi-hole').choices(['yes', 'no']))
-    .option('--messages <target>', 'root, a mail address, or a file with the address of an ntfy topic or a Discord webhook')
+    .option('--messages <target>', 'root, an email address, or a file with the address of an ntfy topic or a Discord webhook')
     .addOption(new Option('--notify <what>', 'send the notices and results too, or only the problems').choices(['all', 'problems']))
     .action(async (flags: SetupFlags) => (await import('../setup/set-up.ts')).setUp(session, flags));
 }

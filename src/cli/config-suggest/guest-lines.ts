@@ -74,7 +74,7 @@ export function suggestAllGuests(profiles: readonly GuestProfile[], written: Sit
     ...excluded.map((one) =>
       addNote(`${chooseKey(one.guest, site)}: false`, `${formatGuestTitle(one.guest)}: ${findExclusion(one, site) ?? ''}`),
     ),
-    ...commentOn('Left out; "proxroll updates NAME" says why', isFirst ? leftOut : []),
+    ...commentOn('Skipped; "proxroll updates NAME" says why', isFirst ? leftOut : []),
   ];
   // A guest that is patched today must not come back either, once its entry is deleted.
   const recorded = earlier.kind === 'recorded' ? single : [...single, ...selected, ...declined];

@@ -159,7 +159,7 @@ export const suggestedSnapshotDays = 3;
 export function suggestKeptSnapshots({ config, isFirst }: GuestOffer): Paragraph {
   if (!isFirst || listSelectingKeys(config).length === 0 || isSetInConfigFile(config, ['keep_snapshot_days'])) return [];
   return [
-    '# For this long, "proxroll rollback GUEST" can take back the last two updates of a guest',
+    '# For this long, "proxroll rollback GUEST" can roll back the last two updates of a guest',
     '# whose disks are thin and on LVM-thin, ZFS, Ceph or Btrfs.',
     `keep_snapshot_days: ${suggestedSnapshotDays}`,
   ];

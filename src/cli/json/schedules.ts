@@ -25,7 +25,7 @@ const unpatchedMachine = object<UnpatchedMachine>({
 });
 
 const postponement = object<Postponement>({
-  code: [text, 'The code of the obstacle, for `proxroll explain`.'],
+  code: [text, 'The code of the blocker, for `proxroll explain`.'],
   ...explanationFields,
 });
 
@@ -37,7 +37,7 @@ const lastRun = object<LastScheduleRun>({
   ],
   atMs: [number, 'When its last event happened.'],
   hadNothingToDo: [flag, 'True if every machine was up to date.'],
-  postponed: [optional(postponement), 'The obstacle at which it has ended.'],
+  postponed: [optional(postponement), 'The blocker at which it has ended.'],
   unpatched: [optional(list(unpatchedMachine)), 'The machines that still have work after it.'],
 });
 
@@ -72,7 +72,7 @@ export const scheduleStatus = named(
     stages: [optional(texts), 'The stages that limit its runs.'],
     nextRunAtMs: [optional(number), 'When it starts next. It is missing if the timer is off.'],
     isRetry: [flag, 'True if that run makes up for an earlier start, whose work is still due.'],
-    completedMachines: [optional(texts), 'The machines that this retry leaves out.'],
+    completedMachines: [optional(texts), 'The machines that this retry skips.'],
     blockers: [optional(findings), 'Why the timer will refuse that run, whatever the state of the cluster.'],
     missesWindow: [flag, 'True if none of its windows is open at that time.'],
     isOnHold: [flag, 'True if the cluster or this schedule is on hold at that time.'],

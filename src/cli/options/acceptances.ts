@@ -37,6 +37,6 @@ export function describeAcceptancesOrThrow(
   throw new CommandRefusedError(
     `cannot accept ${formatList(unmatched)}: no current finding has ${unmatched.length === 1 ? 'this id' : 'these ids'}`,
     ids.length === 0 ? 'there is currently no problem that --accept can override' : `these can be accepted now: ${formatList(ids)}`,
-    'correct the id, or leave it out if the problem is solved; a problem that is printed without an id cannot be overridden',
+    'correct the id, or omit it if the problem is solved; a problem that is printed without an id cannot be overridden',
   );
 }

@@ -29,6 +29,6 @@ export function assertScheduleDecidesScope(
   throw new CommandRefusedError(
     'a schedule decides what its run covers',
     '--schedule cannot be combined with targets, --node, --stage, --reboot-only, --no-reboot or --renew',
-    'leave out either --schedule or the others',
+    'omit either --schedule or the others',
   );
 }

@@ -204,7 +204,7 @@ async function askAboutMessages(interview: Interview, { survey, ownersConfig }: 
   if (isSetInConfigFile(ownersConfig, ['receivers']) && (before.messages ?? 'root') === 'root') {
     if (named === undefined) return undefined;
     throw createOverruledError(
-      `your own ${formatConfigKeyWithLocation(interview.written, ['receivers'])} send messages elsewhere`,
+      `your own ${formatConfigKeyWithLocation(interview.written, ['receivers'])} send notifications elsewhere`,
       'edit those lines',
     );
   }
@@ -212,12 +212,15 @@ async function askAboutMessages(interview: Interview, { survey, ownersConfig }: 
   if (before.messages !== undefined) {
     if (!repeatsQuestions) return undefined;
     session.print('');
-    if (await askYesOrNo(session, `Keep sending messages to ${before.messages}?`, true)) return undefined;
+    if (await askYesOrNo(session, `Keep sending notifications to ${before.messages}?`, true)) return undefined;
   }
   if (!session.environment.interactive) return parseMessageTarget('root');
-  printExplanation(session, [`Messages can go to ${messageTargetForms}.`, "Proxmox VE forwards root's mail to its notification targets."]);
+  printExplanation(session, [
+    `Notifications can go to ${messageTargetForms}.`,
+    "Proxmox VE forwards root's email to its notification targets.",
+  ]);
   for (;;) {
-    const target = parseMessageTarget(await prompt(session, 'Where do messages go? [root] '));
+    const target = parseMessageTarget(await prompt(session, 'Where do notifications go? [root] '));
     if (target !== undefined) return target;
     printParagraphs(session, [`Please enter ${messageTargetForms}. Replace TOPIC with a name that nobody can guess.`]);
   }
@@ -227,7 +230,7 @@ function wantsProblemsOnly({ flags, written }: Interview, { entries, ownersConfi
   if (flags.notify !== undefined && isSetInConfigFile(ownersConfig, ['receivers']))
     throw createOverruledError(
       `your own ${formatConfigKeyWithLocation(written, ['receivers'])} decide what is sent`,
-      'for problems only, add "severity: warning" to a receiver',
+      'for problems only, add "severity: warning" to a notification target',
     );
   return flags.notify === undefined ? entries.some(({ topic }) => topic === 'problems-only') : flags.notify === 'problems';
 }
@@ -238,7 +241,7 @@ async function readMessagesFlag({ environment }: CliSession, flag: string): Prom
   const target = parseMessageTarget(isFile ? await environment.readText(flag) : flag);
   if (target !== undefined && (isFile || target.secret === undefined)) return target;
   throw new CommandRefusedError(
-    '--messages takes root, a mail address, or the full path of a file',
+    '--messages takes root, an email address, or the full path of a file',
     '',
     'put the address of your own ntfy topic or Discord webhook into a file, because it is a secret, and name that file',
   );

@@ -15,7 +15,8 @@ export interface MessageTarget {
   readonly secret?: { readonly file: string; readonly text: string };
 }
 
-export const messageTargetForms = 'root, a mail address, an ntfy topic such as https://ntfy.sh/TOPIC, or the address of a Discord webhook';
+export const messageTargetForms =
+  'root, an email address, an ntfy topic such as https://ntfy.sh/TOPIC, or the address of a Discord webhook';
 
 /** Returns `undefined` if the answer has none of the forms, or is our example, whose topic anybody can read. */
 export function parseMessageTarget(answer: string): MessageTarget | undefined {

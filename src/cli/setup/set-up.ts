@@ -84,7 +84,7 @@ async function withoutUnscheduledStart(timer: RunTimer, keepsSchedule: boolean, 
 }
 
 async function sendTestMessage(session: CliSession): Promise<boolean> {
-  session.print('\nSending a test message.');
+  session.print('\nSending a test notification.');
   await testReceivers(session);
   printParagraphs(session, [rich`If it does not arrive, repeat the setup. To try again, run: ${cmd`proxroll notify test`}`]);
   return session.exit === Exit.ok;

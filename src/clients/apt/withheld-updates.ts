@@ -56,7 +56,7 @@ function describeIgnoredPin({ changes }: PackageSet, pins: readonly WithheldVers
     const pin = findMatchingPin(pins, change);
     if (pin === undefined) continue;
     const version = `${stripArchitecture(change.name)} ${change.to}`;
-    return `apt would install ${version}, although ${pin.package} ${pin.version} must be left out; to exclude it by its own name: proxroll reject ${version}`;
+    return `apt would install ${version}, although ${pin.package} ${pin.version} must be skipped; to exclude it by its own name: proxroll reject ${version}`;
   }
   return undefined;
 }

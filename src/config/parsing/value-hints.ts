@@ -16,7 +16,7 @@ const hints: readonly (readonly [key: RegExp, value: RegExp, hint: string])[] = 
   ],
   [/^(guests\.)?clean_up$/, yes, 'write kernels to remove old kernels, or autoremove to remove all unneeded packages'],
   [/^nodes\..+\.upgrade$/, no, 'to install nothing on this node, write patch: false'],
-  [/^nodes\.[^.]+$/, /^(false|no|off|skip|ignore|excluded?)$/i, 'to leave this node out, write { patch: false }'],
+  [/^nodes\.[^.]+$/, /^(false|no|off|skip|ignore|excluded?)$/i, 'to exclude this node, write { patch: false }'],
   [/^nodes\..+\.patch$/, /^(manual(ly)?|by.?hand|on.?demand)$/i, `remove it. ${manualNodeAdvice}`],
   [/^nodes$/, /^(all|auto)$/i, 'all nodes are found automatically, so remove the line'],
   [/^timer$/, yes, 'to turn the timer on, run: proxroll setup'],

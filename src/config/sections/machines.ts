@@ -88,7 +88,7 @@ export const machineSettingKeys = {
     .enum(['update', 'report', 'ignore'], 'must be update, report or ignore')
     .optional()
     .describe(
-      'What happens to the community scripts, Compose projects and Pi-hole that the daily check finds, including later ones. `update` installs new versions, which runs downloaded scripts as root. `report` only shows the versions, and is the default for a guest. `ignore` does not look for them, and is the default for other machines.',
+      'What happens to the Proxmox VE Helper-Scripts (community scripts), Compose projects and Pi-hole that the daily check finds, including later ones. `update` installs new versions, which runs downloaded scripts as root. `report` only shows the versions, and is the default for a guest. `ignore` does not look for them, and is the default for other machines.',
     ),
   exclude_applications: z
     .array(z.string().min(1))

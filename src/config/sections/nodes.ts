@@ -7,7 +7,7 @@ export const rebootModes = ['when-needed', 'always', 'never'] as const;
 export const unlockModes = ['manual', 'automatic'] as const;
 export const rebootMethods = ['normal', 'auto', 'soft', 'quick'] as const;
 
-export const manualNodeAdvice = 'To patch a node only by hand, give each schedule that covers it targets that leave it out';
+export const manualNodeAdvice = 'To patch a node only by hand, give each schedule that covers it targets that exclude it';
 
 const hostNameSchema = z
   .string()
@@ -38,7 +38,7 @@ export const nodesSchema = z
   .overwrite(mergeEntriesByShortName)
   .default({})
   .describe(
-    'What differs for individual nodes, such as `pve2: {reboot: never}`. Nodes that are not listed are patched too. `reboot`, `upgrade` (`full` or `security`), `reboot_by` and `ssh_port` override the top-level keys. With `reboot: never`, a guest that cannot leave the node does not block the run: the node is patched in place, or left out if its packages need a drain, and only `proxroll run --reboot-only pve2` reboots it. `unlock` (`manual` or `automatic`) allows reboots after which an encrypted disk needs its passphrase. `patch: false`: the node is neither patched nor rebooted. It still counts for quorum, and may be switched off if the others keep quorum during each reboot. `receive_guests: false`: it gets no guests of other nodes, but its own return. The HA manager follows only its own rules, so a run does not start if it could pick such a node.',
+    'What differs for individual nodes, such as `pve2: {reboot: never}`. Nodes that are not listed are patched too. `reboot`, `upgrade` (`full` or `security`), `reboot_by` and `ssh_port` override the top-level keys. With `reboot: never`, a guest that cannot leave the node does not block the run: the node is patched in place, or skipped if its packages need a drain, and only `proxroll run --reboot-only pve2` reboots it. `unlock` (`manual` or `automatic`) allows reboots after which an encrypted disk needs its passphrase. `patch: false`: the node is neither patched nor rebooted. It still counts for quorum, and may be switched off if the others keep quorum during each reboot. `receive_guests: false`: it gets no guests of other nodes, but its own return. The HA manager follows only its own rules, so a run does not start if it could pick such a node.',
   );
 
 function shortenHostName(name: string): string {

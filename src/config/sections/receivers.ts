@@ -7,7 +7,7 @@ import { defaultTopics } from '../../model/notifications/receiver.ts';
 /** The forms `Name <me@example.org>` and `mailto:me@example.org` are accepted as well. */
 const mailAddressSchema = z
   .string()
-  .regex(/^((mailto:)?[^\s@<>":]+(@[^\s@<>":]+)?|[^<>\r\n]*<[^\s@<>":]+@[^\s@<>":]+>)$/, 'must be a mail address')
+  .regex(/^((mailto:)?[^\s@<>":]+(@[^\s@<>":]+)?|[^<>\r\n]*<[^\s@<>":]+@[^\s@<>":]+>)$/, 'must be an email address')
   .transform((text) => /<(.+)>$/.exec(text)?.[1] ?? text.replace(/^mailto:/, ''));
 
 /** Says where to read a secret. Exactly one of the keys must be set. */
@@ -47,12 +47,12 @@ const commonReceiverKeys = {
   severity: z
     .enum(notificationSeverities)
     .default('info')
-    .describe('The lowest severity of the messages that this receiver gets. `warning` leaves out the news of runs that went well.'),
+    .describe('The lowest severity of the notifications that this target gets. `warning` excludes the news of runs that went well.'),
   about: z
     .array(z.enum(notificationTopics))
     .default([])
     .describe(
-      'The kinds of message that this receiver gets. It also gets the reminders and the end of each problem that it was told of. A night with nothing to do sends none, so use `hooks` to ping a service such as healthchecks.io.',
+      'The kinds of notification that this target gets. It also gets the reminders and the end of each problem that it was told of. A night with nothing to do sends none, so use `hooks` to ping a service such as healthchecks.io.',
     ),
 };
 export const caFileSchema = absolutePathSchema.optional();

@@ -50,7 +50,7 @@ export const keysSchema = z.strictObject({
     3,
     0,
     30,
-    'How long a guest keeps the snapshot from before a verified update, in days, so that `proxroll rollback GUEST` can take the update back. A guest keeps at most two. They go earlier if their pool runs short or they would prevent a migration. `0` deletes the snapshot at once.',
+    'How long a guest keeps the snapshot from before a verified update, in days, so that `proxroll rollback GUEST` can undo the update. A guest keeps at most two. They go earlier if their pool runs short or they would prevent a migration. `0` deletes the snapshot at once.',
   ),
   machines: z
     .record(machineNameSchema, machineSchema)
@@ -71,7 +71,7 @@ export const keysSchema = z.strictObject({
         .refine((text) => text === 'any' || (parseQuantity(text, 'minutes') ?? 0) > 0, 'must be a time such as 2d or 36h, or any')
         .default('any')
         .describe(
-          'The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest must not have failed. It counts even if it leaves out disks, bind mounts or paths. With `any`, no backup is required, and `proxroll check` only lists guests that have none from the last 8 days.',
+          'The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest must not have failed. It counts even if it excludes disks, bind mounts or paths. With `any`, no backup is required, and `proxroll check` only lists guests that have none from the last 8 days.',
         ),
     })
     .prefault({})
@@ -90,7 +90,7 @@ export const keysSchema = z.strictObject({
     .record(configEntryNameSchema, receiverSchema)
     .default(defaultReceivers)
     .describe(
-      'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify, Telegram or any webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do; Proxmox VE forwards it to its own notification targets. A routine night sends nothing. `receivers: {}` turns all messages off.',
+      'The notification targets, each under a name that you choose: email, Discord, ntfy, Gotify, Telegram or any webhook. `proxroll notify test` sends a test notification to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets an email a day before the timer starts a run, before the node that runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do; Proxmox VE forwards it to its own notification targets. A routine night sends nothing. `receivers: {}` disables all notifications.',
     ),
   announce_runs: booleanKey(true, 'Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.'),
   web_address: z

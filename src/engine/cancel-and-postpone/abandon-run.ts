@@ -66,7 +66,7 @@ export async function endPostponedRun(postponed: Postponement, context: RunConte
   const preconditions = new Set(remaining.flatMap((change) => ('precondition' in change ? (change.precondition ?? []) : [])));
   if (remaining.length > 0)
     throw new PauseError('undo.failed', {
-      headline: `the run cannot undo all of its changes after this obstacle: ${postponed.headline}`,
+      headline: `the run cannot undo all of its changes after this blocker: ${postponed.headline}`,
       evidence: remaining.map(describeTemporaryChange).join('; '),
       advice:
         preconditions.size === 0

@@ -179,7 +179,7 @@ export async function listOmittedRestartNotes(
   const advice = formatAdviceToRestartByHand(machine, context);
   return typeof hasRestarted === 'object'
     ? [{ code: 'restart.due', headline: `cannot determine whether it got its planned restart (${why}): ${hasRestarted.why}`, advice }]
-    : [{ code: 'restart.due', headline: 'its planned restart was left out', evidence: why, advice }];
+    : [{ code: 'restart.due', headline: 'its planned restart was skipped', evidence: why, advice }];
 }
 
 /** Returns true if only the admission gate keeps the machine from being restarted. */

@@ -41,7 +41,7 @@ export function findExpiryCause(
   if (windowEndMs !== undefined && nowMs < windowEndMs) return undefined;
   if (holdingRun !== undefined) return `it could not wait for ${describeHoldingRun(holdingRun)}`;
   if (start.dueAtMs > freshSinceMs) return undefined;
-  if (windowEndMs !== undefined) return 'its window closed before its turn came';
+  if (windowEndMs !== undefined) return 'its window closed before it could start';
   if (nowMs - lastActiveMs > maxSilenceMs) return 'this node or proxroll.service was down';
   return nowMs - start.dueAtMs > maxStartDelayHours * 3_600_000
     ? `another run was still working after ${maxStartDelayHours} hours`

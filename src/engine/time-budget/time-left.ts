@@ -63,7 +63,7 @@ export function getTimeLeftMs(context: RunContext): number {
 
 function summarizeEstimates(parts: readonly PatchDurationEstimate[]): { readonly neededMs: number; readonly needed: string } {
   const neededMs = parts.reduce((sum, { ms }) => sum + ms, 0);
-  const needed = `its turn takes about ${formatRoughDuration(neededMs)} (${parts.map(({ what, ms }) => `${what} ${formatRoughDuration(ms)}`).join(', ')})`;
+  const needed = `its update takes about ${formatRoughDuration(neededMs)} (${parts.map(({ what, ms }) => `${what} ${formatRoughDuration(ms)}`).join(', ')})`;
   return { neededMs, needed };
 }
 

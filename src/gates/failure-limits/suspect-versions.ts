@@ -140,7 +140,7 @@ export function describeSuspectRestart(machine: string, suspects: readonly Suspe
     subject: machine,
     headline: `${machine} has the same update as ${others}, and no automatic rollback`,
     evidence: describeSuspectUpdates(suspects).join(', and '),
-    advice: `${first}restart ${machine} yourself, or take its update back`,
+    advice: `${first}restart ${machine} yourself, or roll its update back`,
     key: { kind: 'suspect-update', names: [] },
   };
 }

@@ -69,7 +69,7 @@ export function decideRestore(facts: RestoreFacts): RestoreScope | RestoreRefusa
 }
 
 export function createExcludedPathsRefusal(excludedPaths: string): RestoreRefusal {
-  return { why: `vzdump.conf leaves ${excludedPaths} out of its backups, and those files would be lost` };
+  return { why: `vzdump.conf excludes ${excludedPaths} from its backups, and those files would be lost` };
 }
 
 function findReplacedVolume(

@@ -58,7 +58,7 @@ const snapshotMetadataBytes = 128 * 1024;
 export function findSecondSnapshotObstacle(pool: PoolState, limits: ThinPoolLimits | undefined, volumeCount: number): string | undefined {
   const { condition, storage, node } = pool;
   const neededBytes = 2 * minPoolFreeBytes;
-  const noRoom = `storage ${storage} on ${node} has no room for a second snapshot`;
+  const noRoom = `storage ${storage} on ${node} has no space for a second snapshot`;
   if (findPoolFault([pool], neededBytes) !== undefined) return noRoom;
   if (limits === undefined || !condition.known || condition.value.kind !== 'thin') return undefined;
   const metadataPercent = condition.value.metadataPercent + (100 * volumeCount * snapshotMetadataBytes) / limits.metadataBytes;

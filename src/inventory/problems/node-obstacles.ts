@@ -12,8 +12,8 @@ import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.t
 import { findRemainingObstacle } from '../../stages/pve/preflight-checks/node-limits.ts';
 import { cmd, replaceInText, rich } from '../../model/text/rich-text.ts';
 
-const endedCause = 'it was skipped for an obstacle, but nothing is in the way any more';
-const unfinishedRunCause = 'it was skipped for an obstacle, and a later run has not ended';
+const endedCause = 'it was skipped for a blocker, but nothing is in the way any more';
+const unfinishedRunCause = 'it was skipped for a blocker, and a later run has not ended';
 
 /** The problem stays open until the node is patched or removed. Only its cause and advice change. */
 export function recheckNodeObstacle(
@@ -41,7 +41,7 @@ export function recheckNodeObstacle(
     if (now === undefined && !hasUnfinishedRun && hasRecurred === true) {
       if (headline === undefined) return work;
       const advice = rich`it is gone now, but may return; move it or the schedule, or catch up now: ${catchUp}`;
-      const cause = `an obstacle has stopped more than one run; the last time, ${headline}`;
+      const cause = `a blocker has stopped more than one run; the last time, ${headline}`;
       return { ...work, brief: undefined, cause, advice: toAdviceSteps(advice), obstacle: { checks, hasRecurred } };
     }
     if (now === undefined) {

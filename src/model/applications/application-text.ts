@@ -4,7 +4,7 @@ import type { ApplicationOutcome } from './application-record.ts';
 import type { Application, ApplicationBlocker, ApplicationKind } from './application.ts';
 
 export const applicationKindLabels: Readonly<Record<ApplicationKind, string>> = {
-  'community-script': 'community script',
+  'community-script': 'Helper-Script',
   compose: 'Compose project',
   pihole: 'Pi-hole',
   command: 'update command',
@@ -56,7 +56,7 @@ export function describePlannedUpdaters(command: PlannedUpdateCommand | undefine
 export function describeEndedUpdater(outcome: ApplicationOutcome, ownCommand: string = applicationKindLabels.command): string {
   const { kind, name, result, installed: from, installedAfter: to, why } = outcome;
   if (kind === 'command')
-    return `${ownCommand}${{ updated: '', unchanged: ' changed nothing', refused: ' declined', failed: ' failed' }[result]}`;
+    return `${ownCommand}${{ updated: '', unchanged: ' changed nothing', refused: ' skipped', failed: ' failed' }[result]}`;
   if (result === 'updated') return `application ${formatApplicationChange({ name, from, to })}`;
   return `application ${name} ${result === 'unchanged' ? 'unchanged' : `not updated (${why})`}`;
 }

@@ -25,7 +25,7 @@ function describeReason(reason: MissingFixReason): string {
     case 'withheld':
       return `withheld (${withholdingTexts[reason.cause].label})`;
     case 'left-out':
-      return 'left out by the "upgrade" setting';
+      return 'excluded by the "upgrade" setting';
     case 'needs-restart':
       return 'installed, but not in use until a restart';
     case 'kernel-pinned':

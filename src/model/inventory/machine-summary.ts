@@ -29,7 +29,7 @@ export const exposureLabels: Readonly<Record<Exposure['kind'], string>> = {
   held: 'package held',
   'kept-back': 'kept back',
   withheld: 'withheld',
-  'left-out': 'left out',
+  'left-out': 'skipped',
   'needs-restart': 'fix not in use',
   'kernel-pinned': 'kernel pinned',
   'out-of-support': 'no fixes',

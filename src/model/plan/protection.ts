@@ -91,6 +91,6 @@ export function listLostProtections(before: Turn, after: Turn): readonly string[
   return [
     ...(takesSnapshot(before) ? ['no longer gets a snapshot'] : []),
     ...(old !== undefined && backup === undefined ? ['no longer gets a backup'] : []),
-    ...(leftOut.length === 0 ? [] : [`its backup now leaves out ${leftOut.join(', ')}`]),
+    ...(leftOut.length === 0 ? [] : [`its backup now excludes ${leftOut.join(', ')}`]),
   ];
 }

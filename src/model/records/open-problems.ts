@@ -88,7 +88,7 @@ const problemLabels: Readonly<Record<ProblemKind, string>> = {
   repository: 'broken repository',
   copy: 'copy not deleted',
   overdue: 'security fix overdue',
-  receiver: 'messages not delivered',
+  receiver: 'notifications not delivered',
 };
 
 /** A dismissal stops the reminders of damage, but no view may call a damaged machine fine. */

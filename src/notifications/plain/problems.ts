@@ -218,7 +218,7 @@ function describeEnds(ended: readonly Alert[]): readonly Paragraph[] {
           predicates: ['is no longer blocked', 'are no longer blocked'],
         };
       const kind = problemKinds.find((other) => key.endsWith(`/${other}`));
-      const leftOut = [`is now left out, because ${whyLeftOut}`, `are now left out, because ${whyLeftOut}`] as const;
+      const leftOut = [`is now skipped, because ${whyLeftOut}`, `are now skipped, because ${whyLeftOut}`] as const;
       const usual = isTakenBack === true ? takenBackEnding : kind && endings[kind];
       const ending = kind === 'unpatched' && whyLeftOut !== undefined ? leftOut : usual;
       const [one, many] = ending ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];

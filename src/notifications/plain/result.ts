@@ -266,7 +266,7 @@ function describeFinalCheck({ after, identities }: RunState): readonly Paragraph
 /** Returns the predicates for one machine and for several, whose turns have only run updaters. */
 function describeCommands(machines: readonly string[], state: RunState): readonly [string, string] {
   const outcomes = machines.flatMap((machine) => listApplicationOutcomes(machine, state)).filter(({ kind }) => kind !== 'command');
-  if (outcomes.length === 0) return ['ran its update command without trouble', 'ran their update commands without trouble'];
+  if (outcomes.length === 0) return ['ran its update command', 'ran their update commands'];
   const changes = outcomes.flatMap(({ name, result, installed: from, installedAfter: to }) =>
     result === 'updated' ? formatApplicationChange({ name, from, to }) : [],
   );

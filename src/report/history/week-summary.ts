@@ -26,7 +26,7 @@ export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunS
   const kept = `${pluralize(installed.length, 'update')}${security === 0 ? '' : ` (${security} security)`} on ${pluralize(machines.size, 'machine')}`;
   const packages = [
     ...(installed.length === 0 ? [] : [kept]),
-    ...(takenBack === 0 ? [] : [`${pluralize(takenBack, 'update')} that ${takenBack === 1 ? 'was' : 'were'} later taken back`]),
+    ...(takenBack === 0 ? [] : [`${pluralize(takenBack, 'update')} that ${takenBack === 1 ? 'was' : 'were'} later rolled back`]),
   ];
   const work = [
     `installed ${packages.join(' plus ') || 'no packages'}`,

@@ -88,7 +88,7 @@ function formatVerdict(
 
 /** @param obstacles - The warnings that would prevent a reboot. */
 export function formatRebootVerdict(obstacles: readonly Finding[]): string {
-  if (obstacles.length === 0) return '\nA reboot could run when one is due.\n';
+  if (obstacles.length === 0) return '\nNothing blocks the next reboot.\n';
   const codes = [...new Set(obstacles.map(({ check }) => `[${check}]`))];
   return `\nA reboot could not run until you fix the ${obstacles.length === 1 ? 'warning' : 'warnings'} marked ${formatList(codes)}.\n`;
 }

@@ -46,7 +46,7 @@ export function describeDismissalResult(
     ...(dismissed.length === 0 ? [] : [`${machine} gets no reminder of this ${end}:`, ...dismissed.map(({ summary }) => `  - ${summary}`)]),
     ...(accept === undefined
       ? []
-      : ['It still counts as damaged, and any copy from before stays. To give that state up, run:', `    ${accept}`]),
+      : ['It is still listed as broken, and any snapshot or backup is kept. To accept it as it is, run:', `    ${accept}`]),
     'To undo the dismissal, run:',
     `    ${formatDismissCommand([{ machine, vmid }])} --undo`,
   ];

@@ -25,7 +25,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means:
       'The run has planned again and would now get different packages, because a repository has changed. A run with a confirmed or approved plan also pauses before it does more than that plan announced: a further reboot, Ceph restart, hook or update command, or a guest that would now be restarted or shut down. It pauses too before it upgrades without a drain, snapshot, backup or hook of that plan. Any run pauses if a hook with arguments has been removed while its `after` command is due.',
     fix: rich`The pause lists the differences and an id. To continue with exactly these, run ${cmd`proxroll resume --accept ID`}. Otherwise undo the change and resume, or run ${cmd`proxroll cancel`}. \`on_repository_change: continue\` accepts other packages in every run.`,
-    more: 'No id is offered if the cluster changed before the run had begun its work, or if the upgrade would now remove further packages or install another release. Cancel the run and start a new one. A run is confirmed if you answered its prompt, used `--plan` or started it in the web UI. Such a run leaves out further machines that have got updates since. A guest that was renamed since the plan fails, because its VMID may have been reused.',
+    more: 'No id is offered if the cluster changed before the run had begun its work, or if the upgrade would now remove further packages or install another release. Cancel the run and start a new one. A run is confirmed if you answered its prompt, used `--plan` or started it in the web UI. Such a run skips further machines that have got updates since. A guest that was renamed since the plan fails, because its VMID may have been reused.',
   },
   'first-node.done': {
     means:
@@ -47,7 +47,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'drain.deadline': {
     means: 'The node was not evacuated in time (`deadlines.drain`, `deadlines.guest`). Any migration that is in progress keeps running.',
-    fix: rich`The pause message names the obstacle of each guest if one is known: a lock, a failing migration, or an HA container that does not shut down. Otherwise follow the migration with ${cmd`qm status VMID --verbose`}. A live migration never finishes if the guest writes to its memory faster than the network can copy it; in that case shut the guest down or reduce its load. On a large cluster, raise the deadline.`,
+    fix: rich`The pause message names the blocker of each guest if one is known: a lock, a failing migration, or an HA container that does not shut down. Otherwise follow the migration with ${cmd`qm status VMID --verbose`}. A live migration never finishes if the guest writes to its memory faster than the network can copy it; in that case shut the guest down or reduce its load. On a large cluster, raise the deadline.`,
   },
   'guest.lost': {
     means: 'A guest that was running has stopped or cannot be found. No node is patched while the run is paused.',
@@ -56,7 +56,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'guest.unresponsive': {
     means:
-      'A guest no longer works as it did before the run restarted it, or a node no longer serves a storage. The pause protects the nodes whose turn is still to come. After the last node, the run ends instead, and leaves a problem that ends when the guest works again.',
+      'A guest no longer works as it did before the run restarted it, or a node no longer serves a storage. The pause protects the nodes that are still to be updated. After the last node, the run ends instead, and leaves a problem that ends when the guest works again.',
     fix: 'Open the console of the machine and fix the problem that the pause names, then resume the run. If you resume without fixing it, proxroll ignores this problem for the rest of the run.',
     more: 'proxroll tests the guest agent and the storages that the machine serves. In a guest that it patches, it also tests the configured `checks`, failed services, mounts and name resolution. Only what worked before counts. It compares after the restart and before each further node, and waits up to `deadlines.rejoin`.',
   },
@@ -172,7 +172,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'return.failed': {
     means:
       'Two guests could not start on their node or migrate to it, so no further running guest was sent there. One guest is enough if it was the only test of the node and another node would get the same packages. Guests that had been moved away run where they were.',
-    fix: rich`Fix the cause and resume: the guests are then tried again. If the update is the cause, take it back with ${cmd`proxroll rollback NODE`}. To continue although guests fail there, resume with \`--accept NODE/return\`.`,
+    fix: rich`Fix the cause and resume: the guests are then tried again. If the update is the cause, undo it with ${cmd`proxroll rollback NODE`}. To continue although guests fail there, resume with \`--accept NODE/return\`.`,
     more: 'A lock, a lost quorum and a missing disk do not count. A container that does not start is moved back if it can be. HA guests with failback all return at once. If HA has given up on one, set it to `disabled` for the rollback and to `started` afterwards. What you roll back stays rejected, even if it was not the cause.',
   },
   'clean-up.failed': {

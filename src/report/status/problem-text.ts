@@ -97,7 +97,7 @@ function judgeCondition(problem: MachineProblem, forms: Grammar): readonly [stri
     case 'overdue':
       return [`${is} overdue for security fixes`, 'none'];
     case 'receiver':
-      return [`${is} not getting ${its} messages`, 'none'];
+      return [`${is} not getting ${its} notifications`, 'none'];
     case 'copy':
       return [`${has} a snapshot or backup that was not deleted`, 'none'];
   }
@@ -154,7 +154,7 @@ function describeCause(problem: MachineProblem): string {
     facts: { code, headline = summary, evidence, symptoms, presentSymptom, failedRollback, takenBackSet, missingFix } = {},
   } = problem;
   // Our headline already says that the guest lacks security fixes.
-  if (takenBackSet !== undefined && missingFix?.isCertain === true) return `the rollback took back ${takenBackSet}`;
+  if (takenBackSet !== undefined && missingFix?.isCertain === true) return `the rollback removed ${takenBackSet}`;
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
   if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined || failedRollback !== undefined)
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
@@ -187,7 +187,7 @@ function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowM
 function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: MachineProblem, nowMs: number): string | undefined {
   const { code, rollback, isSaved, setback } = facts;
   if (rollback !== undefined)
-    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? 'set aside' : 'lost'}`;
+    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? 'rolled back too' : 'lost'}`;
   if (isUnconfirmed === true && facts.application !== undefined && facts.wasFoundDown === true)
     return setback ?? 'its service was not started again, because the update may have converted its data';
   if (isUnconfirmed === true) return setback ?? 'it has not been checked since, so see whether it works';
@@ -218,11 +218,11 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   if (worksAfterRollback(problem) && facts.setback === undefined) {
     const retrieval =
       facts.isSaved === true
-        ? [{ text: 'data written in that time is kept until you delete it. If you miss any, see', command: `proxroll saves ${vmid}` }]
+        ? [{ text: 'a copy of those changes is kept until you delete it. To recover it, run', command: `proxroll saves ${vmid}` }]
         : [];
     const details = retrieval.length > 0 ? retrieval : [{ text: 'for the details, run', command: showAll }];
     if (facts.application !== undefined) {
-      const wait = facts.application.isVersionKnown ? 'later runs wait for its next version' : 'later runs leave that application out';
+      const wait = facts.application.isVersionKnown ? 'later runs wait for its next version' : 'later runs skip that application';
       return [{ text: `${wait}, and still install packages. To try again now, run`, command: `proxroll run ${vmid}` }, ...retrieval];
     }
     if ((facts.rollback?.updateCount ?? 0) < 2)
@@ -259,8 +259,8 @@ function adviseSkippedReboot({ machine, facts: { stuckVmids = [] } = {} }: Machi
 /** A run's result is written before the refresh that finds the missing fix. */
 function describeLeftOutUpdate({ rollback }: ProblemFacts): string {
   return rollback?.hasSecurityFix === true
-    ? 'that update is a security fix, which later runs leave out for now. You need not act, but you get a weekly reminder until they have installed it or a newer version'
-    : 'later runs leave that update out for now, so it needs nothing from you';
+    ? 'that update is a security fix, which later runs skip for now. You need not act, but you get a weekly reminder until they have installed it or a newer version'
+    : 'later runs skip that update for now, so it needs nothing from you';
 }
 
 /** Says what becomes of a missing fix. A machine that is damaged needs its repair first. */

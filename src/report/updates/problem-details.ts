@@ -29,7 +29,7 @@ function describeWithAllSteps(problem: MachineProblem, nowMs: number): readonly 
   if (beginsWith(best, all)) return [{ ...lead, advice: best }];
   return [
     { ...lead, advice: best },
-    { level: 'minor', headline: 'These are all the steps that you can take', advice: all },
+    { level: 'minor', headline: 'Here is what you can do', advice: all },
   ];
 }
 
@@ -43,5 +43,5 @@ function describeEvidence({ summary, evidence, facts = {} }: MachineProblem): re
     ...(facts.headline === undefined || facts.headline === summary ? [] : [summary]),
     ...(evidence === undefined || evidence === facts.evidence ? [] : [`the last check found that ${evidence}`]),
   ];
-  return details.length === 0 ? [] : [{ level: 'minor', headline: 'This is all the evidence', details: details.map(toSentence) }];
+  return details.length === 0 ? [] : [{ level: 'minor', headline: 'Here are the details', details: details.map(toSentence) }];
 }

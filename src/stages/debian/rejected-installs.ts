@@ -94,7 +94,7 @@ export async function reportRejectedInstalls(
   const isNode = state.plan?.nodePlans.some((nodePlan) => nodePlan.node === machine) === true;
   const request = getKernelSeriesPackage(first.name) === undefined ? { node: machine, package: first.name } : { node: machine };
   const nodeAdvice =
-    findProtectedProduct(first.name) === undefined ? rich`to take it back: ${formatRollbackCommand(request)}` : 'wait for a fixed version';
+    findProtectedProduct(first.name) === undefined ? rich`to roll it back: ${formatRollbackCommand(request)}` : 'wait for a fixed version';
   await context.record({
     type: 'warned',
     subject: machine,

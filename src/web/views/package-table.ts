@@ -33,7 +33,7 @@ export function renderAwaitedVersion({ update, keptBackFix }: WaitingMachine): S
 
 /** Says why no run installs the update, if that is so. */
 function renderLeftOutReason({ withheld, skippedByConfig }: PendingUpdate): SafeHtml {
-  const reason = withheld === undefined ? skippedByConfig && 'left out by the upgrade setting' : formatWithholding(withheld);
+  const reason = withheld === undefined ? skippedByConfig && 'excluded by the upgrade setting' : formatWithholding(withheld);
   return reason === undefined ? emptyHtml : markup`<small class="warn">${reason}</small>`;
 }
 

@@ -25,7 +25,7 @@ for (const [code, nodes] of [
     assert.ok(out.endsWith(`\nA reboot could not run until you fix the warning marked [${code}].\n`), out);
     assert.match((await program.calls(['check', '--json'])).out, /"canReboot": false/);
     program.config = /^guests\.policy.*/m.exec(out)?.[0] ?? '';
-    assert.match((await program.calls(['check'])).out, /^Ready: nothing to do\.\n.*\nA reboot could run when one is due\.\n$/s);
+    assert.match((await program.calls(['check'])).out, /^Ready: nothing to do\.\n.*\nNothing blocks the next reboot\.\n$/s);
     const node = program.world.node('pve1');
     const { bootId } = node;
     publishPackages(node, [{ name: 'libc6', from: '2.41-12', to: '2.41-12+deb13u1' }]);
@@ -42,12 +42,12 @@ for (const [source, device] of [
     const program = await createProgram({ pve1: { files: { '/etc/fstab': `${source} /mnt/x ext4 defaults 0 2\n` } } }, 'guests: shutdown');
     assert.match((await program.calls(['check'])).out, /emergency mode.*A reboot could not run .*\[next-boot\]/s);
     program.world.node('pve1').files.set(device, '');
-    assert.match((await program.calls(['check'])).out, /A reboot could run/);
+    assert.match((await program.calls(['check'])).out, /Nothing blocks the next reboot/);
   });
 
 for (const [espFreeMib, expected] of [
   [109, /^Ready: nothing to do, 1 warning.*110 MiB required.*A reboot could not run .*\[boot-space\]/s],
-  [110, /^Ready: nothing to do\..*A reboot could run/s],
+  [110, /^Ready: nothing to do\..*Nothing blocks the next reboot/s],
 ] as const)
   test(`check says whether the next kernel fits into ${espFreeMib} MiB`, async () => {
     const program = await createProgram({ pve1: { esps: ['1A2B-3C4D'], espFreeMib } }, 'guests: shutdown');
@@ -57,16 +57,16 @@ for (const [espFreeMib, expected] of [
 const weekly = 'reboot: never\nschedules.weekly: { schedule: sun 04:00, reboot: when-needed }';
 for (const [config, argv, verdict] of [
   ['reboot: never', 'check', undefined],
-  ['nodes.pve1.reboot: never', 'check', 'could run'],
-  ['', 'check pve2', 'could run'],
-  [weekly, 'check', 'could not'],
-  [weekly, 'check --schedule weekly', 'could not'],
+  ['nodes.pve1.reboot: never', 'check', 'Nothing blocks'],
+  ['', 'check pve2', 'Nothing blocks'],
+  [weekly, 'check', 'A reboot could not'],
+  [weekly, 'check --schedule weekly', 'A reboot could not'],
   ['schedules.nightly: { schedule: daily 03:00, stages: guests }', 'check --schedule nightly', undefined],
-  ['windows: [mon 01:00-05:00]', 'check', 'could not'],
+  ['windows: [mon 01:00-05:00]', 'check', 'A reboot could not'],
 ] as const)
   test(`${argv} judges only the reboots that ${JSON.stringify(config)} allows`, async () => {
     const { out } = await (await createProgram(threeNodes, config)).calls(argv.split(' '));
-    assert.equal(/^A reboot (could \w+)/m.exec(out)?.[1], verdict, out);
+    assert.equal(/^(Nothing blocks|A reboot could not)/m.exec(out)?.[1], verdict, out);
   });
 
 test('rehearse offers a new kernel, which shows the obstacle and then the reboots', async () => {

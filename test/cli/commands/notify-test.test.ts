@@ -61,19 +61,19 @@ const fine = (): HttpResponse => ({ status: 200, headers: {}, body: '{}' });
 
 test('notify test reports the result for each receiver and exits 0 when all succeed', async () => {
   const { exit, out } = await runFakeCli(['notify', 'test'], setting({}, fine));
-  assert.equal(out, 'phone (ntfy): message sent\nown (gotify): message sent\n');
+  assert.equal(out, 'phone (ntfy): notification sent\nown (gotify): notification sent\n');
   assert.equal(exit, 0);
 });
 
 test('notify test sends only to the named receivers', async () => {
   const { out } = await runFakeCli(['notify', 'test', 'own'], setting({}, fine));
-  assert.equal(out, 'own (gotify): message sent\n');
+  assert.equal(out, 'own (gotify): notification sent\n');
 });
 
 test('notify test rejects an unknown receiver name', async () => {
   const { exit, err } = await runFakeCli(['notify', 'test', 'fone'], setting({}, fine));
   assert.equal(exit, 2);
-  assert.match(err, /no receiver fone\n {4}seen: configured receivers: phone, own\n {4}next: /);
+  assert.match(err, /no notification target fone\n {4}seen: configured targets: phone, own\n {4}next: /);
 });
 
 test('notify test fails when a delivery fails, giving the reason but not the secret', async () => {

@@ -15,7 +15,7 @@ test('reports two requested rollbacks, and the lifting of their rejections', asy
   await type('rollback media');
 
   await t.test('says once that the guest lacks security fixes', () => {
-    assert.match(rollback, /on request, but lacks security fixes\. The rollback took back libssl3t64 3.5.4-1~deb13u1 and tzdata/);
+    assert.match(rollback, /on request, but lacks security fixes\. The rollback removed libssl3t64 3.5.4-1~deb13u1 and tzdata/);
     assert.match(readMail(), /lacks security fixes/);
   });
 
@@ -45,7 +45,7 @@ test('reports two requested rollbacks, and the lifting of their rejections', asy
 
   await owner.waitUntil(firstDay + 6);
   await t.test('counts the updates that were taken back in the weekly summary', () => {
-    assert.match(readMail(), /6 other runs installed 4 updates that were later taken back, with 2 rollbacks\./);
+    assert.match(readMail(), /6 other runs installed 4 updates that were later rolled back, with 2 rollbacks\./);
   });
 
   await t.test('patches both guests after the advised command', async () => {

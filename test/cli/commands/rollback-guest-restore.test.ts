@@ -32,7 +32,7 @@ test('repairs a container with a bind mount by the command in its message, and l
     volumes: ['zfs:subvol-110-disk-1', 'zfs:subvol-110-disk-2', 'zfs:subvol-110-disk-3'],
   });
   assert.doesNotMatch(await call('status --verbose'), /needs repair/);
-  assert.match(await call('rollback films --yes', 3), /has already been taken back/);
+  assert.match(await call('rollback films --yes', 3), /has already been rolled back/);
   await site.passNights();
   assert.equal(observe().hasUpdate, false);
 });

@@ -46,7 +46,7 @@ test('repairs a broken guest after a confirmation, ends its damage and reports t
   assert.doesNotMatch(status, /needs repair/);
   assert.match(status, /Open problem.*lacks security fixes since a requested rollback of libexpat1/);
   assert.match(await call('status'), /wiki was rolled back on request/);
-  assert.match(await call('rollback wiki --yes', 3), /has already been taken back/);
+  assert.match(await call('rollback wiki --yes', 3), /has already been rolled back/);
   await site.passNights();
   assert.equal(hasUpdate(), false);
 });
@@ -152,7 +152,7 @@ for (const [storage, spec, told] of [
     const { site, call, hasUpdate } = await patchOvernight('snapshot: true, backup: usb', spec, false);
     assert.match(await call('rollback wiki --yes', 0), told);
     assert.match(await call('changes'), /with the data that a rollback has discarded \(kept until you delete it/);
-    assert.match(await call('rollback wiki --yes', 3), /has already been taken back/);
+    assert.match(await call('rollback wiki --yes', 3), /has already been rolled back/);
     await site.passNights();
     assert.equal(hasUpdate(), false);
   });
@@ -230,7 +230,7 @@ test('the log does not call a kept snapshot deleted', async () => {
 
 test('`changes` says why a kept snapshot stays, and until when', async () => {
   const { call } = await patchOvernight('snapshot: true', { storage: 'thin' }, false);
-  assert.match(await call('changes'), /ct 110 \(wiki\), for taking its update back \(kept until 2026-03-05 03:00 UTC\), on its node/);
+  assert.match(await call('changes'), /ct 110 \(wiki\), for rolling its update back \(kept until 2026-03-05 03:00 UTC\), on its node/);
 });
 
 test('names the failure of a rollback to a snapshot, and does not vouch for the data of the guest', async () => {

@@ -71,6 +71,6 @@ test('starts the guest again if the backup is slower than expected, and offers -
 test('--no-save is only for the rollback of a guest', async () => {
   const { call } = await patchOvernight(8, 1);
   assert.match(await call('rollback photos --no-save', 2), /proxroll rollback photos --no-save --yes/);
-  assert.match(await call('rollback pve1 --no-save --yes', 2), /pve1 is a node.*leave out --no-save/);
+  assert.match(await call('rollback pve1 --no-save --yes', 2), /pve1 is a node.*omit --no-save/);
   assert.match(await call('run --no-save --yes', 2), /proxroll run has no option --no-save/);
 });

@@ -60,9 +60,9 @@ async function call(options: string, { answer, planned = buildPlanned(), other }
 }
 
 const saves: readonly (readonly [string, RollbackSave, string])[] = [
-  ['a second snapshot', { kind: 'snapshot' }, 'set aside its'],
-  ['a complete backup', { kind: 'backup', storage: 'usb', leftOut: [] }, 'set aside its'],
-  ['a save on ZFS', { kind: 'zfs' }, 'set aside its'],
+  ['a second snapshot', { kind: 'snapshot' }, 'undo its'],
+  ['a complete backup', { kind: 'backup', storage: 'usb', leftOut: [] }, 'undo its'],
+  ['a save on ZFS', { kind: 'zfs' }, 'undo its'],
   ['--no-save', { kind: 'none', why: 'you have chosen --no-save', isDeclined: true }, 'permanently lose'],
 ];
 for (const [what, save, loss] of saves)

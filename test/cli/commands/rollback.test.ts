@@ -148,7 +148,7 @@ for (const [command, prompt, message] of [
   ],
   ['rollback 101 --yes --snapshot 1st', undefined, /1st is not the name of a snapshot or backup next: give the name that Proxmox VE shows/],
   ['rollback 101 --yes --snapshot before/1', undefined, /before\/1 is not the name of a snapshot/],
-  ['rollback pve2 --yes --snapshot before-1', undefined, /pve2 is a node, and has no snapshots next: leave out --snapshot/],
+  ['rollback pve2 --yes --snapshot before-1', undefined, /pve2 is a node, and has no snapshots next: omit --snapshot/],
 ] as const)
   test(`${command} is a usage error`, async () => {
     const { exit, text } = await (await create()).call(command, prompt);

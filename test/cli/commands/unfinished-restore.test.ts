@@ -79,7 +79,7 @@ for (const job of ['killed', 'complete'] as const)
         if (!isRestored) return;
         await site.passNights();
         assert.doesNotMatch(await call('status --verbose'), /needs repair|is down|its restore/);
-        assert.match(await call('rollback films --yes', 3), /has already been taken back/);
+        assert.match(await call('rollback films --yes', 3), /has already been rolled back/);
         assert.equal(observe().hasUpdate, false);
       });
 

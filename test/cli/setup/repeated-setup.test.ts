@@ -78,7 +78,7 @@ test('compares a topic with the secret file of the configuration', async () => {
   };
   await setUpWith('first-topic');
   assert.match(await setUpWith('first-topic'), /stay as they are\. Checking/);
-  assert.match(await setUpWith('other-topic'), /Sending a test message/);
+  assert.match(await setUpWith('other-topic'), /Sending a test notification/);
   assert.equal(String(site.program.written.get('/etc/proxroll/ntfy.secret')), 'other-topic\n');
 });
 

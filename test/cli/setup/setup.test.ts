@@ -18,7 +18,7 @@ test('takes a new installation to a working timer with four answers, and offers 
     'Patch the guests every night? [Y/n]',
     'Patch and reboot the server on a schedule? [y/n]',
     'Also update the applications? [y/N]',
-    'Where do messages go? [root]',
+    'Where do notifications go? [root]',
   ]);
   assert.equal(exit, 0, text);
   assert.match(text, /^Found 1 node \(pve1\) and 5 containers\./);
@@ -35,7 +35,7 @@ test('takes a new installation to a working timer with four answers, and offers 
     'Patch the guests every night? [Y/n]',
     'Patch and reboot the server on a schedule? [Y/n]',
     'Also update the applications? [y/N]',
-    'Keep sending messages to root? [Y/n]',
+    'Keep sending notifications to root? [Y/n]',
   ]);
   assert.match(again.text, /The settings in \S+ stay as they are/);
   assert.deepEqual([site.program.config, site.mails.length], [config, 1]);

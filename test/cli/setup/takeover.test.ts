@@ -27,8 +27,8 @@ test('offers the earlier answers as the defaults, and can withdraw every line', 
     'Patch the guests every night? [Y/n]',
     'Check them every day, and only tell you about their updates? [Y/n]',
     'Patch and reboot the server on a schedule? [Y/n]',
-    'Keep sending messages to the receiver mail? [Y/n]',
-    'Where do messages go? [root]',
+    'Keep sending notifications to the receiver mail? [Y/n]',
+    'Where do notifications go? [root]',
   ]);
   assert.deepEqual([exit, site.program.config], [0, own]);
 });

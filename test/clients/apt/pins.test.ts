@@ -96,7 +96,7 @@ test('a simulation that still installs a rejected version is refused', { skip },
       ['proxmox-headers-6.14 6.14.11-6; Source: other'],
       [pin('proxmox-kernel-6.14', '6.14.11-6')],
     ),
-    'pve1: apt would install proxmox-headers-6.14 6.14.11-6, although proxmox-kernel-6.14 6.14.11-6 must be left out; to exclude it by its own name: proxroll reject proxmox-headers-6.14 6.14.11-6',
+    'pve1: apt would install proxmox-headers-6.14 6.14.11-6, although proxmox-kernel-6.14 6.14.11-6 must be skipped; to exclude it by its own name: proxroll reject proxmox-headers-6.14 6.14.11-6',
   );
   assert.deepEqual(
     await simulate(

@@ -25,7 +25,7 @@ const same: readonly [what: string, written: readonly string[], plain: string][]
     `machines: { nas: { kind: omv, host: '2001:db8::5' } }\n`,
   ],
   [
-    'a mail address',
+    'an email address',
     [`receivers: { me: { kind: mail, to: ['Somebody <me@example.org>', '"Some, Body" <me@example.org>', <me@example.org>] } }\n`],
     `receivers: { me: { kind: mail, to: [me@example.org, me@example.org, me@example.org] } }\n`,
   ],

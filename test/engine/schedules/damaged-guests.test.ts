@@ -87,14 +87,14 @@ async function installTwoKernelsAfterDamage() {
 
 test('a late rollback returns to the kernel on which the guest last worked, and is not advised again', async () => {
   const site = await installTwoKernelsAfterDamage();
-  assert.match((await site.type('status')).output, /take pve1 back to\s+6\.14\.11-4-pve:\s+proxroll rollback pve1\n/);
+  assert.match((await site.type('status')).output, /roll pve1 back to\s+6\.14\.11-4-pve:\s+proxroll rollback pve1\n/);
   const { output } = await site.type('rollback pve1 --yes');
   assert.match(output, /goes back to kernel 6\.14\.11-4-pve,[^]* 6\.14\.11-102-pve is running/);
   assert.match(output, /rejects .*6\.14\.11-101.*6\.14\.11-102/s);
   const sent = site.messages.length;
   await site.until(11, '11:00');
   const texts = JSON.stringify([site.messages.slice(sent), await site.type('status')]);
-  assert.match(texts, /pve1 was taken back to kernel 6\.14\.11-4-pve, so repair the guest/i);
+  assert.match(texts, /pve1 was rolled back to kernel 6\.14\.11-4-pve, so repair the guest/i);
   assert.doesNotMatch(texts, /proxroll rollback pve1|other nodes/);
 });
 

@@ -17,7 +17,7 @@ for (const [name, now, lastActive, expected] of [
   ['free', '03:29', '02:59', undefined],
   ['free', '03:30', '02:59', 'this node or proxroll.service was down'],
   ['bound', '08:59', '02:59', undefined],
-  ['bound', '09:00', '08:59', 'its window closed before its turn came'],
+  ['bound', '09:00', '08:59', 'its window closed before it could start'],
 ] as const)
   test(`the ${name} start of 03:00 at ${now}, with a service that was active at ${lastActive}: ${expected ?? 'it may run'}`, () => {
     const facts = { config, nowMs: at(now), freshSinceMs: at(now) - 300_000, lastActiveMs: at(lastActive) };

@@ -162,7 +162,7 @@ test("reports a start that its own schedule's paused run keeps from beginning", 
 test('drops every start that has waited through an outage', async () => {
   const service = new Service(named).withQueue('06:00', [guestsStart, nodesStart]);
   await service.start('07:30', 'operator');
-  assert.deepEqual(service.missed, ['guests: this node or proxroll.service was down', 'nodes: its window closed before its turn came']);
+  assert.deepEqual(service.missed, ['guests: this node or proxroll.service was down', 'nodes: its window closed before it could start']);
   assert.deepEqual((await service.readQueue()).waiting, []);
 });
 

@@ -48,7 +48,7 @@ test('starts a machine only if its whole turn fits into the window', async () =>
   assert.equal(findRefusal(harness, 29 * minuteMs + 1)?.code, 'window.closed');
   assert.equal(
     findRefusal(harness, 39 * minuteMs)?.reason.evidence,
-    'its turn takes about 40 min (upgrade 39 min, reboot 1 min), but only 30 min remain, so it would overrun by 10 min',
+    'its update takes about 40 min (upgrade 39 min, reboot 1 min), but only 30 min remain, so it would overrun by 10 min',
   );
 });
 
@@ -116,7 +116,7 @@ test('explains that a turn is longer than the longest window', () => {
   const windowed = config({ windows: ['sun 04:00-04:10', 'mon 04:00-04:30'], time_zone: 'UTC' });
   const explain = (minutes: number) => explainWindowsTooShort([{ what: 'upgrade', ms: minutes * minuteMs }], windowed, sundayAt(3));
   assert.equal(explain(30), undefined);
-  assert.equal(explain(31), 'its turn takes about 31 min (upgrade 31 min), but the longest window has only 30 min');
+  assert.equal(explain(31), 'its update takes about 31 min (upgrade 31 min), but the longest window has only 30 min');
 });
 
 test('the following window is the next one to open, also while one is open', () => {

@@ -61,7 +61,7 @@ const cases: readonly (readonly [change: string, approved: Plan, plan: Plan, wor
   ['a dropped snapshot', guest({}, 'snapshot', 'upgrade'), guest({}, 'upgrade'), ['ct 201 (dns): no longer gets a snapshot']],
   ['a snapshot that is dropped with the upgrade', guest({}, 'snapshot', 'upgrade', 'restart'), guest({}, 'restart'), []],
   ['a backup that leaves less out', withBackup(), withBackup({ leftOut: [] }), []],
-  ['a backup that leaves more out', withBackup({ leftOut: [] }), withBackup(), ['ct 201 (dns): its backup now leaves out mp0 (/srv)']],
+  ['a backup that leaves more out', withBackup({ leftOut: [] }), withBackup(), ['ct 201 (dns): its backup now excludes mp0 (/srv)']],
   ['a dropped backup', withBackup(), guest({}, 'upgrade'), ['ct 201 (dns): no longer gets a backup']],
   ['a backup to another storage', withBackup(), withBackup({ storage: 'nas' }), ['ct 201 (dns): is backed up to nas']],
   ['a further freeze', withBackup(), withBackup({ freeze: 'copy' }), ['ct 201 (dns): is frozen for its backup']],

@@ -89,7 +89,7 @@ test('says that a restart waits for a requested rollback', () => {
   const { evidence, advice } = describeSuspectRestart('pbs', [suspect]) ?? assert.fail();
   assert.deepEqual(
     [evidence, advice],
-    ['an update with app 4 was rolled back on nas at your request', 'restart pbs yourself, or take its update back'],
+    ['an update with app 4 was rolled back on nas at your request', 'restart pbs yourself, or roll its update back'],
   );
 });
 

@@ -105,7 +105,7 @@ test('a second snapshot needs only free space unless the usage and the limits of
   assert.equal(findSecondSnapshotObstacle(unreadable, limits, 1), undefined);
   assert.equal(
     findSecondSnapshotObstacle(buildStorage({ kind: 'plain', freeBytes: 511 * mib }), undefined, 1),
-    'storage tank on pve1 has no room for a second snapshot',
+    'storage tank on pve1 has no space for a second snapshot',
   );
 });
 

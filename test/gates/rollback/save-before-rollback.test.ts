@@ -63,5 +63,5 @@ for (const [freeMib, metadataPercent, thresholdPercent, fits] of [
     const condition = knownValue({ kind: 'thin', name: 'pve/data', freeBytes: freeMib * mib, metadataPercent, health: '' } as const);
     const limits = { sizeBytes: 10_000 * mib, metadataBytes: 8 * mib, thresholdPercent };
     const obstacle = findSecondSnapshotObstacle({ node: 'pve1', storage: 'thin', condition }, limits, 2);
-    assert.equal(obstacle, fits ? undefined : 'storage thin on pve1 has no room for a second snapshot');
+    assert.equal(obstacle, fits ? undefined : 'storage thin on pve1 has no space for a second snapshot');
   });

@@ -230,7 +230,7 @@ for (const [what, vmid, isOff] of [
   });
 
 for (const [hasEnded, expected] of [
-  [false, /^it was skipped for an obstacle, and a later run has not ended$/],
+  [false, /^it was skipped for a blocker, and a later run has not ended$/],
   [true, /pve3/],
 ] as const)
   test(`${hasEnded ? 'names' : 'does not name'} the new obstacle of a node while ${hasEnded ? 'no' : 'a'} run is unfinished`, async () => {

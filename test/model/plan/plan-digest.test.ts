@@ -379,8 +379,8 @@ const changedPlans: readonly [change: string, before: Plan, after: Plan, isCover
     withNode({ set: withholding('kernel-series', { to: '6.17.9-1' }) }),
     true,
     [
-      'gone: pve2: leaves out proxmox-kernel-6.17 6.17.4-2 (new kernel series)',
-      'new: pve2: leaves out proxmox-kernel-6.17 6.17.9-1 (new kernel series)',
+      'gone: pve2: skips proxmox-kernel-6.17 6.17.4-2 (new kernel series)',
+      'new: pve2: skips proxmox-kernel-6.17 6.17.9-1 (new kernel series)',
     ],
   ],
   [
@@ -389,8 +389,8 @@ const changedPlans: readonly [change: string, before: Plan, after: Plan, isCover
     withNode({ set: withholding('rejected') }),
     true,
     [
-      'gone: pve2: leaves out proxmox-kernel-6.17 6.17.4-2 (waits for the lead node)',
-      'new: pve2: leaves out proxmox-kernel-6.17 6.17.4-2 (rejected)',
+      'gone: pve2: skips proxmox-kernel-6.17 6.17.4-2 (waits for the lead node)',
+      'new: pve2: skips proxmox-kernel-6.17 6.17.4-2 (rejected)',
     ],
   ],
   [

@@ -26,7 +26,10 @@ test('installs a fix again that came after the known damage', async () => {
   const [snapshot = ''] = site.program.world.guest(110).snapshots;
   publishPackages(site.getSystem(110), [fix]);
   assert.deepEqual(await site.passNights(1), ['110 libexpat1']);
-  assert.match(await rollBack(site, '--snapshot', snapshot), /will repeat what came after its damage \(libexpat1 1.1\), but not the rest/);
+  assert.match(
+    await rollBack(site, '--snapshot', snapshot),
+    /later updates will be reinstalled \(libexpat1 1.1\), and the rest stays blocked/,
+  );
   assert.deepEqual(await site.passNights(2), ['110 libexpat1', '']);
   assert.doesNotMatch(await site.print('status', '--verbose'), /Open problem/);
 });
@@ -45,13 +48,13 @@ test('frees the rest if the culprit is named after a new version has replaced it
 test('names every suspect where it asks for the bad package', async () => {
   const site = await patchOnce([app, fix], 'snapshot: true');
   await rollBack(site);
-  assert.match(await site.print('status'), /rollback took back app 4 and libexpat1 1.1.*reject --machine 110/);
+  assert.match(await site.print('status'), /rollback removed app 4 and libexpat1 1.1.*reject --machine 110/);
 });
 
 test('names no suspect of a large set, but the command that lists all', async () => {
   const site = await patchOnce([fix, ...[1, 2, 3, 4, 5].map((index) => ({ ...app, name: `app${index}` }))], 'snapshot: true');
-  assert.match(await rollBack(site), /The rollback took back 6 updates.*proxroll reject --machine 110/);
-  assert.match(await site.print('status'), /rollback took back 6 updates.*proxroll reject --machine 110/);
+  assert.match(await rollBack(site), /The rollback removed 6 updates.*proxroll reject --machine 110/);
+  assert.match(await site.print('status'), /rollback removed 6 updates.*proxroll reject --machine 110/);
   assert.match(
     await site.print('reject', '--machine', '110'),
     /libexpat1 1.1.*app1 4.*app5 4.*proxroll reject PACKAGE VERSION --machine 110/,

@@ -29,7 +29,7 @@ export function createSiteNotifier({ ports, config }: Runtime, loaded: Notificat
     const works = ({ name }: Subscriber): boolean => all.every((entry) => entry.receiver !== name || entry.state === 'recovered');
     if (message === undefined || receivers.some((other) => works(other) && receiverAcceptsMessage(other, message))) return;
     const result = await loaded.deliver({ name: 'root', kind: 'mail', severity: 'info', about: [], to: ['root'] }, message);
-    if (result.kind !== 'delivered') return log.warn({ why: result.why }, 'root gets no mail about the failing receiver');
+    if (result.kind !== 'delivered') return log.warn({ why: result.why }, 'root gets no email about the failing notification target');
     await updateReceiverHealth(ports, (entries) =>
       entries.map((entry) =>
         entry.receiver === receiver && entry.state === 'failing' ? { ...entry, rootMailedAtMs: clock.now() } : entry,
@@ -40,7 +40,7 @@ export function createSiteNotifier({ ports, config }: Runtime, loaded: Notificat
   return createNotifier({
     receivers,
     clock,
-    outbox: createOutbox(ports, loaded.redact, (err) => log.warn({ err }, 'an undelivered message may not be sent again')),
+    outbox: createOutbox(ports, loaded.redact, (err) => log.warn({ err }, 'an undelivered notification may not be sent again')),
     deliver: async ({ name }, message) => {
       const result = await deliverByName(loaded, name, message, (run) => tryRenderHtmlReport(store, run, loaded.redact));
       if (result.kind === 'delivered')
@@ -48,7 +48,7 @@ export function createSiteNotifier({ ports, config }: Runtime, loaded: Notificat
       const attempt = { receiver: name, result, messageAtMs: message.atMs };
       await updateReceiverHealth(ports, (before) => applyDeliveryAttempt(before, attempt, clock.now()))
         .then((all) => mailRootIfUnheard(name, all))
-        .catch((err: unknown) => log.warn({ err }, 'a failing receiver may go unnoticed'));
+        .catch((err: unknown) => log.warn({ err }, 'a failing notification target may go unnoticed'));
       return result;
     },
     onUndelivered: ({ receiver, message, attempts, why }) =>

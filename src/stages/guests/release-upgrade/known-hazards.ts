@@ -23,8 +23,8 @@ const oldArchitecture: ReleaseProblem = {
 const communityScript: ReleaseProblem = {
   check: 'release-packages',
   severity: 'warning',
-  headline: 'a community script that still expects Debian 12 refuses to update its application on 13',
-  evidence: '/usr/bin/update runs a community script',
+  headline: 'a Helper-Script that still expects Debian 12 refuses to update its application on 13',
+  evidence: '/usr/bin/update runs a Helper-Script',
   advice: 'upgrade only if that script asks for Debian 13, as most do',
 };
 

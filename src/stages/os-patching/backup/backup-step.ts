@@ -103,7 +103,7 @@ function findDepartureFromPlan(step: MachineStep, { guest, storages }: GuestOnNo
   const { leftOut, freeze } = predictBackup(guest, unwrapQueryResultOrThrow(guest.config), planned.storage, storages, isSnapshotRefused);
   const unplanned = leftOut.filter((volume) => !planned.leftOut.includes(volume));
   const remedy = rich`check the new plan with ${cmd`proxroll plan`}`;
-  if (unplanned.length > 0) return { why: `it would leave out ${unplanned.join(', ')}, which the plan did not say`, remedy };
+  if (unplanned.length > 0) return { why: `it would exclude ${unplanned.join(', ')}, which the plan did not say`, remedy };
   if (freeze === 'copy' && planned.freeze !== 'copy') return { why: 'it would freeze the guest, which the plan did not say', remedy };
   return undefined;
 }

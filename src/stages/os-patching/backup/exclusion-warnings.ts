@@ -28,7 +28,7 @@ export async function listExclusionWarnings(
     const paths = await queryExcludedPaths(guest, cluster, ports);
     const volumes = guest.config.known ? listVolumesLeftOut(guest.kind, guest.config.value) : [];
     const evidence = [
-      ...(volumes.length > 0 ? [`it leaves out ${formatShortList(volumes)}`] : []),
+      ...(volumes.length > 0 ? [`it excludes ${formatShortList(volumes)}`] : []),
       ...(isInJob ? ['exclude-path is set in its backup job'] : []),
       ...(paths.known && paths.value !== undefined ? [`exclude-path is set in /etc/vzdump.conf on ${guest.node}`] : []),
       ...[guest.config, paths].flatMap((result) => (result.known ? [] : result.why)),

@@ -26,7 +26,7 @@ export async function checkTemporarySpace(guest: GuestFacts, row: StorageFacts, 
       subject: guest.node,
       headline: `the backup of ${formatGuestTitle(guest)} may fill ${folder ?? `storage ${row.storage}`} on ${guest.node}`,
       evidence: `vzdump first copies ${Number.isFinite(bytes) ? `up to ${formatBytes(bytes)}` : 'the whole container'} there, and ${free}`,
-      advice: `unless the guest uses less than that, name a folder with more room as tmpdir in /etc/vzdump.conf on ${guest.node}`,
+      advice: `unless the guest uses less than that, name a folder with more free space as tmpdir in /etc/vzdump.conf on ${guest.node}`,
     },
   ];
 }

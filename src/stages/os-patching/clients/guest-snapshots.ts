@@ -164,7 +164,7 @@ type SnapshotPurpose = 'update' | 'saved-state' | 'save-base';
 function describeSnapshot(vmid: number, name: string, purpose: SnapshotPurpose): string {
   switch (purpose) {
     case 'update':
-      return `From before an update. To take that back, run: proxroll rollback ${vmid} --snapshot ${name}`;
+      return `From before an update. To roll it back, run: proxroll rollback ${vmid} --snapshot ${name}`;
     case 'saved-state':
       return `What a rollback by proxroll has discarded. For details, run: proxroll saves ${vmid}`;
     case 'save-base':

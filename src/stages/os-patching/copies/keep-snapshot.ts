@@ -65,7 +65,7 @@ export function probeStayingSnapshot({ tracker, verdict: { copy, reason, untilMs
       ? { yes: false, evidence: 'the snapshot has not been given its date yet', again: true }
       : {
           yes: true,
-          detail: `kept until ${reason === 'restart' ? 'its restart' : formatZonedDateTime(untilMs)}, so that the update can be taken back`,
+          detail: `kept until ${reason === 'restart' ? 'its restart' : formatZonedDateTime(untilMs)}, so that the update can be rolled back`,
         };
   if (reason === 'save-base') return { yes: true, detail: 'kept, because the save cannot be read without it' };
   const replaced = tracker.listSurplus().at(-1);

@@ -38,7 +38,7 @@ export async function withholdNonAptUpdates(
   if (forced === undefined && removed.length === 0) return knownValue(recordWithheldUpdates(allowed.value, available, pins));
   const because = forced === undefined ? `it would remove ${removed.join(', ')}` : `other updates need ${forced.name} ${forced.to}`;
   return unknownValue(
-    `${solver.tool} cannot leave out the rejected ${rejected.join(', ')}, because ${because}; reject those updates too, or lift the rejection`,
+    `${solver.tool} cannot exclude the rejected ${rejected.join(', ')}, because ${because}; reject those updates too, or lift the rejection`,
   );
 }
 

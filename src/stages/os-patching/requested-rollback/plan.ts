@@ -82,8 +82,8 @@ export async function planRequestedRollback(
     ...(restore === undefined ? [] : describeRestoreWork(restore, guest)),
     ...describeSharedWork(guest, cluster),
     ...updates.map(({ name, from, to }) => {
-      if (name === updateCommandName) return 'takes back what its update command has done';
-      return from === to ? `takes back the update of ${name}` : `${name} from ${to} back to ${from}`;
+      if (name === updateCommandName) return 'undoes what its update command has done';
+      return from === to ? `undoes the update of ${name}` : `${name} from ${to} back to ${from}`;
     }),
     describeRollbackSave(save),
     ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
@@ -101,6 +101,6 @@ function describeLaterRuns(rollback: GuestRollback): readonly string[] {
   const suspected = new Set(listRollbackSuspects(rollback).map(getVersionKey));
   const later = rollback.updates.filter((update) => !suspected.has(getVersionKey(update)));
   if (later.length === 0) return suspected.size === 0 ? [] : ['later runs will not repeat this update in it'];
-  const rest = suspected.size === 0 ? '' : ', but not the rest';
-  return [`later runs will repeat what came after its damage (${formatSuspectSet(later)})${rest}`];
+  const rest = suspected.size === 0 ? '' : ', and the rest stays blocked';
+  return [`these later updates will be reinstalled (${formatSuspectSet(later)})${rest}`];
 }

@@ -71,7 +71,7 @@ export async function resolveGuestRollback(
         '',
         advice,
       );
-    if (choice.kind !== 'none') return createRollbackFinding(title, `the last update of ${title} has already been taken back`, '', advice);
+    if (choice.kind !== 'none') return createRollbackFinding(title, `the last update of ${title} has already been rolled back`, '', advice);
     if (named === undefined) return explainMissingCopy(guest, record);
     return createRollbackFinding(title, `${title} has no snapshot ${named} from before an update that is still installed`, '', advice);
   }

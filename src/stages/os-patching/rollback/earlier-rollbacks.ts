@@ -123,7 +123,7 @@ async function warnOfMissingDisks(guest: GuestFacts, title: string, context: Run
     type: 'warned',
     subject: title,
     headline: `a rollback has removed ${removed.join(', ')}, so do not delete any of its snapshots`,
-    advice: rich`to go back to ${snapshot} once the pool has room, ${completion}`,
+    advice: rich`to go back to ${snapshot} once the pool has free space, ${completion}`,
   });
 }
 

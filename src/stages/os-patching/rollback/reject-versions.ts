@@ -122,7 +122,7 @@ export function describeTakenBackSet(set: readonly Rejection[]): string {
 
 function describeFailedSet(set: readonly Rejection[], isRetried: boolean, isCommandOnly: boolean): string {
   const versions = listPackages(set);
-  if (versions.length === 0) return isCommandOnly ? 'its update command is left out for a week' : describeTakenBackSet(set);
+  if (versions.length === 0) return isCommandOnly ? 'its update command is skipped for a week' : describeTakenBackSet(set);
   if (isRetried) return `these versions are held back, and later runs try the security fixes again: ${formatSuspectSet(versions)}`;
   const company = versions.length < set.length ? ' together with its update command' : set.length > 1 ? ' together' : '';
   return `later runs will not install these versions in it${company}: ${formatSuspectSet(versions)}`;

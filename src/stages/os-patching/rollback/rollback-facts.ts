@@ -123,7 +123,7 @@ const refusalTexts: Readonly<Record<Exclude<RollbackRefusal, 'left-to-owner'>, s
   'not-enabled': 'snapshot: true is not set for this guest',
   'locked-out': 'somebody would have to unlock the guest after a rollback, or start something in it by hand',
   'no-checks': 'with upgrade: command, a rollback needs checks that passed before the update',
-  'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would take back everything written since then',
+  'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would discard everything written since then',
   'other-cause': 'the upgrade did not cause the failure',
   'age-unknown': 'the age of the snapshot is uncertain, so a rollback might go back too far',
   'too-old': `a rollback would go back more than ${formatDuration(maxAutoRollbackSnapshotAgeMs)}`,

@@ -74,6 +74,6 @@ export async function assertRestorePossible(step: MachineStep, context: RunConte
     step,
     why,
     context,
-    remedy === undefined ? rich`to see another way back: ${retry}` : rich`${remedy}; then: ${retry}`,
+    remedy === undefined ? rich`to see another snapshot or backup: ${retry}` : rich`${remedy}; then: ${retry}`,
   );
 }

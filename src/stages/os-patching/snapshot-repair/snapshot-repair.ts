@@ -150,7 +150,7 @@ async function prepareRepeatedRollback(
     throw new PauseError('rejoin.deadline', {
       headline: `${step.machine} stays stopped, because its rollback has removed a disk that proxroll does not recreate`,
       evidence: `${listRemovedDisks(change).join(', ')} exists only as snapshot ${name}`,
-      advice: rich`do not delete any of its snapshots; once the storage has room for that disk, ${formatRollbackCompletion(change, name)}`,
+      advice: rich`do not delete any of its snapshots; once the storage has free space for that disk, ${formatRollbackCompletion(change, name)}`,
     });
   }
   const isNews = await recordMissingDisks(step, name, missing, context);

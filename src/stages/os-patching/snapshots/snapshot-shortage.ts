@@ -19,5 +19,5 @@ export async function findEarlierSnapshotShortage(record: MachineRecord | undefi
   if (record?.lastTurn?.result !== 'failed-unchanged') return undefined;
   const stored = await readRun(store, record.lastTurn.run);
   const turn = stored.readable ? stored.state.nodesDone.find(({ machine }) => machine === record.title) : undefined;
-  return turn?.lackedSnapshotSpace === true ? { why: 'its storage had no room for the last one' } : undefined;
+  return turn?.lackedSnapshotSpace === true ? { why: 'its storage had no space for the last one' } : undefined;
 }

@@ -270,7 +270,7 @@ async function reportEndedJob(
       : job.kind === 'exited' && job.exitCode === temporaryFailureExitCode
         ? rich`later runs try again; to find the cause, ${advice}`
         : advice;
-  const refusal = 'why' in verdict ? `the update command declined to update (${verdict.why}; ${output})` : undefined;
+  const refusal = 'why' in verdict ? `the update command skipped its update (${verdict.why}; ${output})` : undefined;
   // A refusal is no fault of the machine. The daily check reports one that lasts, so only a run outside the schedules warns.
   if (refusal !== undefined && (outcome === undefined || verdict.kind === 'partial'))
     await recordRemainingWork(machine, refusal, remedy, context);

@@ -22,5 +22,5 @@ export function describeCopyRoom(guest: GuestFacts | undefined, { storages }: Pi
   });
   const room = needs.length === 0 ? 'as much space as the guest' : formatList(needs.map(({ text }) => text));
   if (needs.length > 0 && needs.every(({ fits }) => fits)) return `the copy takes ${room}`;
-  return `the copy takes ${room}, and a full storage stops its guests, so make room first or name another storage with --storage`;
+  return `the copy takes ${room}, and a full storage stops its guests, so free up space first or name another storage with --storage`;
 }

@@ -189,7 +189,7 @@ function describeFailedSearch(node: string, { problem, guests, solution }: Guest
       check: 'memory',
       severity: 'blocker',
       subject: node,
-      headline: `${node} cannot be drained for its upgrade, because the other nodes have no room for ${formatTruncatedList(titles)}`,
+      headline: `${node} cannot be drained for its upgrade, because the other nodes have no capacity for ${formatTruncatedList(titles)}`,
       evidence: shortage === undefined ? haChoice : sentTo === undefined ? shortage : `${haChoice}; ${shortage}`,
       advice: [
         'stop or shrink guests on the other nodes',

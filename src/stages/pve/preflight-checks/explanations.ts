@@ -13,12 +13,12 @@ export const pveCheckExplanations: Readonly<
 > = {
   approval: {
     means:
-      'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further reboot of a node or a changed hook. Newer versions, further work on guests and other machines, and a reboot that would interrupt a further guest are left out instead, as long as approved work remains.',
+      'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further reboot of a node or a changed hook. Newer versions, further work on guests and other machines, and a reboot that would interrupt a further guest are skipped instead, as long as approved work remains.',
     fix: rich`Review the plan with ${cmd`proxroll plan`}, then run ${cmd`proxroll approve`}. To start it right away, use ${cmd`proxroll run`}. For a named schedule, add \`--schedule NAME\` to each command.`,
   },
   rollback: {
     means:
-      '`proxroll rollback` cannot take the update back. The previous version may be unknown or no longer available, someone may have pinned another kernel, or other packages may need the present version. A guest may have no snapshot left, or its storage may be unable to return to it.',
+      '`proxroll rollback` cannot undo the update. The previous version may be unknown or no longer available, someone may have pinned another kernel, or other packages may need the present version. A guest may have no snapshot left, or its storage may be unable to return to it.',
     fix: 'Follow the advice in the message. `proxroll reject` keeps the bad version off the other machines in any case.',
     more: 'Ceph, ZFS, corosync, pve-cluster, libc6 and systemd are never downgraded. Packages from the same run go back too if they need the package or share its source. A hold on the node is respected, but `patch: false` and `reboot: never` are not. If a later kernel is installed and may be the fix, name the bad one with `--package`. To return to a rejected kernel, lift its rejection and run `proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh` on the node.',
   },
@@ -49,8 +49,8 @@ export const pveCheckExplanations: Readonly<
     more: 'If you want it that way, `proxroll dismiss NAME` stops the reminders until their cause changes.',
   },
   'skipped-work': {
-    means: 'The timer leaves out the work that an obstacle blocks, and does the rest. A run that you start is refused instead.',
-    fix: 'Remove the obstacle that the finding names. The timer then catches up by itself.',
+    means: 'The timer skips the work that is blocked, and does the rest. A run that you start is refused instead.',
+    fix: 'Remove the blocker that the finding names. The timer then catches up by itself.',
     more: 'A node that cannot be emptied is upgraded without a reboot, unless one of its packages needs a drain. A node with a problem of its disks, repositories or boot set-up is left alone. A problem of the cluster, of Ceph or of a failed node skips all nodes, and guests are patched if a run without nodes could start.',
   },
   window: {
@@ -104,7 +104,7 @@ export const pveCheckExplanations: Readonly<
     means:
       'Ceph cannot safely run without one of the nodes, either for now or permanently: an OSD is down, a flag or health code makes a restart unsafe, a pool has no spare copy, or the node runs a monitor, manager or metadata server that nothing can replace.',
     fix: 'Fix what `ceph health detail` reports. If you know that a warning or error is harmless, add its code to `harmless_ceph_checks`. To install updates without any reboot or daemon restart, set `reboot: never`.',
-    more: 'A Ceph problem blocks the run only if it makes a planned step unsafe; otherwise it is a warning. The run waits for rebalancing and recovery for up to `deadlines.drain`. Codes that do not affect a reboot are ignored, such as `RECENT_CRASH` or `PG_NOT_SCRUBBED`. The `AUTH_INSECURE_*` codes about old key types cause a warning; proxroll never rotates keys. Maintenance flags such as `noout` stay set and cause a warning, whereas `nodown` and `noup` block even if their health warning is muted. An OSD that is down and out is no obstacle once all data is clean. A health error, unavailable data or the `pause` flag also stops migrations, and without a majority of monitors nothing is patched. A metadata server without a standby blocks its reboot only if a running guest uses a CephFS storage. An external cluster that cannot be queried is not checked if no node has `ceph-base`.',
+    more: 'A Ceph problem blocks the run only if it makes a planned step unsafe; otherwise it is a warning. The run waits for rebalancing and recovery for up to `deadlines.drain`. Codes that do not affect a reboot are ignored, such as `RECENT_CRASH` or `PG_NOT_SCRUBBED`. The `AUTH_INSECURE_*` codes about old key types cause a warning; proxroll never rotates keys. Maintenance flags such as `noout` stay set and cause a warning, whereas `nodown` and `noup` block even if their health warning is muted. An OSD that is down and out is no blocker once all data is clean. A health error, unavailable data or the `pause` flag also stops migrations, and without a majority of monitors nothing is patched. A metadata server without a standby blocks its reboot only if a running guest uses a CephFS storage. An external cluster that cannot be queried is not checked if no node has `ceph-base`.',
   },
   storages: {
     means: 'A storage is unavailable on a node where it is enabled.',
@@ -265,7 +265,7 @@ export const pveCheckExplanations: Readonly<
     means:
       'apt would do more than install updates: it would remove packages, downgrade them, switch to another release, or give the nodes different versions. Or the list of rejected versions is damaged.',
     fix: rich`Run ${cmd`apt-get -s dist-upgrade`} on the node to see the details. List packages that may be removed in \`allow_removals\`. If the nodes are meant to get different versions, accept that finding with \`--accept\`. Repair a damaged \`/etc/pve/proxroll-rejections.json\`, or delete it and reject the versions again.`,
-    more: "Essential packages are never removed, such as `proxmox-ve`, `pve-manager`, `qemu-server`, `corosync`, Ceph or the running kernel. A new release of Ceph is refused, because all monitors must run it before the first OSD does. Packages that are kept back or phased are listed in the plan and do not block the run. If a machine's package lists could not be refreshed, the finding quotes the package manager's error. A machine on which dnf or apk cannot leave out a rejected version is not patched, and one that gets such a version anyway is reported as failed.",
+    more: "Essential packages are never removed, such as `proxmox-ve`, `pve-manager`, `qemu-server`, `corosync`, Ceph or the running kernel. A new release of Ceph is refused, because all monitors must run it before the first OSD does. Packages that are kept back or phased are listed in the plan and do not block the run. If a machine's package lists could not be refreshed, the finding quotes the package manager's error. A machine on which dnf or apk cannot exclude a rejected version is not patched, and one that gets such a version anyway is reported as failed.",
   },
   'end-of-support': {
     means: 'The node runs a release of Proxmox VE that no longer gets security updates. This never blocks a run.',
@@ -283,7 +283,7 @@ export const pveCheckExplanations: Readonly<
   },
   backups: {
     means:
-      'Running guests have no backup from the last 8 days, or from the period set by `backups: { newest: 2d }`. This blocks patching only if `backups.newest` is set. It also warns if the backups that the plan makes may not all fit on their storage, or if the required backup is the only copy of a guest that gets updates, and leaves out disks, bind mounts or paths.',
+      'Running guests have no backup from the last 8 days, or from the period set by `backups: { newest: 2d }`. This blocks patching only if `backups.newest` is set. It also warns if the backups that the plan makes may not all fit on their storage, or if the required backup is the only copy of a guest that gets updates, and excludes disks, bind mounts or paths.',
     fix: 'Create the backups with the commands shown in the finding. To patch the node without backups this time, accept the finding with `--accept`; the guests themselves are still not patched.',
     more: "A backup is accepted if `vzdump` created it for this guest (not for an earlier guest with the same VMID) and no later backup of the guest has failed. If `backups.newest` is set, the backup must also still be listed on its storage, and an unreadable storage blocks the run. Without that setting, only the nodes' logs are read. Backups made by other programs are not detected. With `backups.newest`, a failed backup that proxroll itself started or disturbed does not void an earlier one, as long as its run is in this node's history.",
   },
@@ -312,8 +312,8 @@ export const pveCheckExplanations: Readonly<
   'guest-moves': {
     means:
       'A guest that must leave the node cannot be migrated: it has local disks, USB or PCI devices, a bind mount or an ISO image on local storage, or no other node has what it needs.',
-    fix: 'Let proxroll shut down the guests that cannot move with `guests: { policy: migrate-or-shutdown }`, or one guest with `guests: { policy: { 101: shutdown } }`. To migrate it with its local disks, use the `migrate-with-disks` policy. The finding has the command that ejects an ISO image, and `proxroll why-not VMID` lists all obstacles of a guest. To keep it running and reboot its node yourself, set `nodes.NODE.reboot: never`.',
-    more: "A guest with local disks can also migrate to a node with a recent replica (`limits.replica_age_minutes`). An HA guest is sent to its replica before HA maintenance. If a rule prefers its own node or keeps it with other guests, it needs a replica on every node that the HA manager may pick. Copied disks must fit into `limits.copied_disks_gib` and leave 10 % or 50 GiB of the target storage free, whichever is less. Bind mounts and disks given by path can migrate if they are marked `shared=1`, and devices can if a resource mapping covers the target. Other obstacles are an HA rule that proxroll cannot interpret; a different CPU with type `host`; a missing bridge, SDN zone or storage; an older release, a QEMU without the VM's machine version, or a pve-manager before 9.2.33 for a guest with a `uid`, unless the run upgrades that node first; fewer CPUs than the VM has; snippets, hookscripts and ROM files that exist only on its node; and a target without exactly one address in the migration network. Proxmox VE's own precondition check also runs before each migration.",
+    fix: 'Let proxroll shut down the guests that cannot move with `guests: { policy: migrate-or-shutdown }`, or one guest with `guests: { policy: { 101: shutdown } }`. To migrate it with its local disks, use the `migrate-with-disks` policy. The finding has the command that ejects an ISO image, and `proxroll why-not VMID` lists all blockers of a guest. To keep it running and reboot its node yourself, set `nodes.NODE.reboot: never`.',
+    more: "A guest with local disks can also migrate to a node with a recent replica (`limits.replica_age_minutes`). An HA guest is sent to its replica before HA maintenance. If a rule prefers its own node or keeps it with other guests, it needs a replica on every node that the HA manager may pick. Copied disks must fit into `limits.copied_disks_gib` and leave 10 % or 50 GiB of the target storage free, whichever is less. Bind mounts and disks given by path can migrate if they are marked `shared=1`, and devices can if a resource mapping covers the target. Other blockers are an HA rule that proxroll cannot interpret; a different CPU with type `host`; a missing bridge, SDN zone or storage; an older release, a QEMU without the VM's machine version, or a pve-manager before 9.2.33 for a guest with a `uid`, unless the run upgrades that node first; fewer CPUs than the VM has; snippets, hookscripts and ROM files that exist only on its node; and a target without exactly one address in the migration network. Proxmox VE's own precondition check also runs before each migration.",
   },
   memory: {
     means: 'The guests of a node do not fit into the memory of the other nodes.',

@@ -6,7 +6,7 @@ export const releaseCheckExplanations = {
   pve8to9: {
     means: "Proxmox's checklist `pve8to9 --full` reports a problem on a node, or its report is missing or incomplete.",
     fix: rich`Do what the message says, then repeat ${cmd`proxroll check --release 9`}. A finding with an id can be accepted with \`--accept ID\`.`,
-    more: 'Failures block the upgrade, and so do the warnings about boot loaders, free space, udev rules, `/etc/sysctl.conf` and shared LVM. You must decide about DKMS modules, NVIDIA vGPU, old machine versions, `lxc.cgroup` keys and roles with `VM.Monitor`. Warnings that are expected, such as running guests, are left out. `pve8to9` briefly mounts stopped containers.',
+    more: 'Failures block the upgrade, and so do the warnings about boot loaders, free space, udev rules, `/etc/sysctl.conf` and shared LVM. You must decide about DKMS modules, NVIDIA vGPU, old machine versions, `lxc.cgroup` keys and roles with `VM.Monitor`. Warnings that are expected, such as running guests, are omitted. `pve8to9` briefly mounts stopped containers.',
   },
   'release-version': {
     means:

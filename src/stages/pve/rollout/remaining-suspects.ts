@@ -55,7 +55,7 @@ async function endWaysBack(node: string, kernel: string, { runtime: { ports } }:
     .filter(isTaken)
     .map(({ run }) => run);
   if (runs.length === 0) return;
-  const advice = toAdviceSteps(`${node} was taken back to kernel ${kernel}, so repair the guest if it still fails`);
+  const advice = toAdviceSteps(`${node} was rolled back to kernel ${kernel}, so repair the guest if it still fails`);
   await updateMachineRecords(ports, (records) =>
     records.map((record) => ({
       ...record,

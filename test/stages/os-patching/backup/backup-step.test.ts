@@ -72,7 +72,7 @@ const obstacles: readonly (readonly [what: string, options: BackupTurnOptions, r
   [
     'would leave out more than the plan said',
     { guestYaml: "config: { mp0: '/a,mp=/a', mp1: '/b,mp=/b', mp2: '/c,mp=/c' }", step: planned({ leftOut: ['mp1 (/b)'] }) },
-    /it would leave out mp0 \(\/a\), mp2 \(\/c\), which the plan did not say \| check the new plan/,
+    /it would exclude mp0 \(\/a\), mp2 \(\/c\), which the plan did not say \| check the new plan/,
   ],
   ['would freeze the guest unannounced', { disk: 'local' }, /it would freeze the guest, which the plan did not say \| check the new plan/],
   ['does not fit', { configYaml: 'limits: { pool_free_mib: 100000000 }' }, /storage nas on pve2 has .* free/],

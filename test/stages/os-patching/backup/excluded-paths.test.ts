@@ -46,7 +46,7 @@ for (const [kind, config, expected] of [
       'targets: [media]',
     );
     const { out } = await site.program.calls(['plan']);
-    assert.equal(/it leaves out (\w+ \(.*?\))/.exec(out)?.[1], expected, out);
+    assert.equal(/it excludes (\w+ \(.*?\))/.exec(out)?.[1], expected, out);
     await site.passNights();
     assert.equal(site.program.world.guest(110).inside?.apt.installed.get('app'), '4');
   });

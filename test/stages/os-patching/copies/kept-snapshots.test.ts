@@ -212,7 +212,7 @@ test('the backup before an update stays although later nights without a change h
   Object.assign(world.guest(110).inside ?? {}, { updateCommand: { unchanged: true } });
   await site.nights.passNights(7);
   assert.deepEqual(listBackupDays(), [2, 9]);
-  assert.match(await site.print('changes'), /for taking its last update back/);
+  assert.match(await site.print('changes'), /for rolling its last update back/);
   await site.nights.passNights(7);
   assert.deepEqual(listBackupDays(), [2, 16]);
 });

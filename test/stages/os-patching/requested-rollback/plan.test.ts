@@ -84,7 +84,7 @@ test('names several runs and the update command, and starts a stopped guest', as
     [plannedWork[0], plannedWork[2], plannedWork[4]],
     [
       'goes back to snapshot proxroll-a, from before its last 2 runs',
-      'takes back what its update command has done',
+      'undoes what its update command has done',
       'is stopped now, and will be started and verified',
     ],
   );

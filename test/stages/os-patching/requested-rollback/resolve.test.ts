@@ -89,7 +89,7 @@ const refusals: readonly (readonly [string, UpdatedGuestOptions, named: string |
     'the last update was rolled back',
     { nights: ['rolled back'] },
     undefined,
-    'the last update of ct 120 (shop) has already been taken back',
+    'the last update of ct 120 (shop) has already been rolled back',
     history,
   ],
   [

@@ -74,7 +74,7 @@ test('installs the update again once its rejections are lifted', async () => {
   await site.passNights(1);
   await pressButton();
   await site.print('updates', '--refresh');
-  assert.match((await site.program.calls(['rollback', '110', '--yes'])).err, /has already been taken back/);
+  assert.match((await site.program.calls(['rollback', '110', '--yes'])).err, /has already been rolled back/);
   await site.print('reject', '--lift', '--machine', '110');
   assert.deepEqual(await site.passNights(2), ['110 app, 110 libexpat1', '']);
 });

@@ -52,7 +52,7 @@ test('falls back to a backup, with a rough estimate, if a thin pool has no room 
   injectFault(turn, poolFaults.isUsedTo('thin', 'pve2', 100));
   // The volume has 2 GiB of its pool.
   assert.deepEqual(await plan(turn), { ...completeBackup, roughlyS: 11 });
-  assert.match(getObstacle(await plan(turn, withoutBackup)), /^storage thin on pve2 has no room for a second snapshot/);
+  assert.match(getObstacle(await plan(turn, withoutBackup)), /^storage thin on pve2 has no space for a second snapshot/);
 });
 
 test('takes no second snapshot on a volume chain, but ignores the chains of other storages', async () => {

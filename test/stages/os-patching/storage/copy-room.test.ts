@@ -4,7 +4,7 @@ import { unknownValue } from '../../../../src/model/query-result.ts';
 import { describeCopyRoom } from '../../../../src/stages/os-patching/storage/copy-room.ts';
 import { createStoredGuest, getShop } from '../saved-state/stored-guest.ts';
 
-const warning = ', and a full storage stops its guests, so make room first or name another storage with --storage';
+const warning = ', and a full storage stops its guests, so free up space first or name another storage with --storage';
 
 async function readCluster(config: string) {
   const { harness } = await createStoredGuest({ kind: 'qemu', guestYaml: 'disk: 8GiB', vmConfigYaml: config });

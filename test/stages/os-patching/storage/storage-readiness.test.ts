@@ -98,7 +98,7 @@ test('cannot read the storages of a guest that is gone, or whose configuration i
 
 for (const [percent, expected] of [
   [70, undefined],
-  [82, 'storage thin on pve2 has no room for a second snapshot'],
+  [82, 'storage thin on pve2 has no space for a second snapshot'],
 ] as const)
   test(`${expected === undefined ? 'allows' : 'forbids'} a second snapshot if the guest's second pool is ${percent}% full`, async () => {
     const turn = await createStoredGuest({

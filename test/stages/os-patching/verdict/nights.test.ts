@@ -135,7 +135,7 @@ test('a dismissed guest that is broken keeps its problem and its backup', async 
   startCrashLoop(world, inside, { name: 'wiki.service', package: 'wiki', upMs: 40_000 });
   await site.passNights();
   const [good] = copies();
-  assert.match((await program.calls(['dismiss', '110'])).out, /any copy from before stays/);
+  assert.match((await program.calls(['dismiss', '110'])).out, /any snapshot or backup is kept/);
   await patchAgain('a');
   assert.deepEqual([(await refresh()).includes('damage'), copies()[0]], [true, good]);
 });

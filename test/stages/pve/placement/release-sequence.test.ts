@@ -83,7 +83,7 @@ test('names the node, the guests and the missing memory if a later drain has no 
         check: 'memory',
         severity: 'blocker',
         subject: 'pve1',
-        headline: 'pve1 cannot be drained for its upgrade, because the other nodes have no room for vm 101',
+        headline: 'pve1 cannot be drained for its upgrade, because the other nodes have no capacity for vm 101',
         evidence: '4 GiB more memory is needed',
         advice:
           'stop or shrink guests on the other nodes, or let proxroll shut the guest down while pve1 is upgraded (guests.policy.101: shutdown)',
@@ -100,7 +100,7 @@ test('counts the guests that undrain will start again', () => {
   const changes = [{ kind: 'guest-stopped', vmid: 101, guest: 'qemu', title: 'vm 101', home: 'pve1' }] as const;
   assert.deepEqual(plan(cluster, {}, { node: 'pve1', changes: [] }).findings, []);
   assert.deepEqual(plan(cluster, {}, { node: 'pve1', changes }).findings, [
-    'blocker memory: pve2 cannot be drained for its upgrade, because the other nodes have no room for vm 102',
+    'blocker memory: pve2 cannot be drained for its upgrade, because the other nodes have no capacity for vm 102',
   ]);
 });
 
@@ -112,7 +112,7 @@ test('expects HA guests to return to a node in maintenance', () => {
   });
   assert.deepEqual(plan(cluster), {
     order: ['pve2', 'pve1'],
-    findings: ['blocker memory: pve1 cannot be drained for its upgrade, because the other nodes have no room for vm 101'],
+    findings: ['blocker memory: pve1 cannot be drained for its upgrade, because the other nodes have no capacity for vm 101'],
   });
 });
 

@@ -54,7 +54,7 @@ test('explains why a node is excluded, and suggests nothing for a node that is u
     {
       subject: 'pve1',
       why: 'excluded by patch: false',
-      remedy: 'remove nodes.pve1.patch. To patch a node only by hand, give each schedule that covers it targets that leave it out',
+      remedy: 'remove nodes.pve1.patch. To patch a node only by hand, give each schedule that covers it targets that exclude it',
     },
   ]);
   assert.deepEqual(asked('pve2', some), [{ subject: 'pve2', why: 'nothing pending, no reboot due', remedy: '' }]);

@@ -28,7 +28,7 @@ printf '%s\n' "$text" | grep -E 'check_for_|PRERELEASE|^ *(local )?[A-Za-z_]+=' 
 export function releaseChecksQuery(url: string): Query<{ readonly status: HttpStatus; readonly checks: readonly ReleaseCheck[] }> {
   return textQuery(readOnlyCommand(timeoutMs, 'sh', '-c', releaseChecksScript, 'read-script', assertNotCliOption(url)), (text, source) => {
     const [status = '', ...lines] = text.split('\n');
-    if (!/^(\d{3}|none)$/.test(status)) throw createUnparsableOutputError(source, 'the download of a community script', text);
+    if (!/^(\d{3}|none)$/.test(status)) throw createUnparsableOutputError(source, 'the download of a Helper-Script', text);
     return { status, checks: parseReleaseChecks(lines) };
   });
 }

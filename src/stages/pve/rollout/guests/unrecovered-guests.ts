@@ -68,7 +68,7 @@ export async function blameUpdatesForGuests(
   );
   if (suspect === undefined) return guests;
   const { kernel, failure } = suspect;
-  const rollback = rich`take ${node} back to ${failure?.workedOn ?? 'its previous one'}: ${formatRollbackCommand({ node })}`;
+  const rollback = rich`roll ${node} back to ${failure?.workedOn ?? 'its previous one'}: ${formatRollbackCommand({ node })}`;
   const isAwaited = context
     .getClusterState()
     .nodes.some(

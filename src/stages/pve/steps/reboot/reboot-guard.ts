@@ -114,7 +114,7 @@ async function storeAlertMessages(peer: string, messages: string, context: RunCo
       type: 'warned',
       subject: peer,
       headline: `could not prepare the notification that ${peer} sends if ${context.hosts.own} does not come back from its reboot`,
-      advice: `check that /run is writable on ${peer}; the alert still goes to its systemd journal and to root's mail`,
+      advice: `check that /run is writable on ${peer}; the alert still goes to its systemd journal and to root's email`,
     });
   }
 }

@@ -68,7 +68,7 @@ async function blameUnusedUpdates(
         command === undefined
           ? []
           : [
-              rich`to take that update of ${title} back, with everything written since, end the run: ${cmd`proxroll cancel`}; then: ${command}`,
+              rich`to roll that update of ${title} back, with everything written since, end the run: ${cmd`proxroll cancel`}; then: ${command}`,
             ],
     };
   });

@@ -212,7 +212,7 @@ async function findKernelErrorPause(
   if (fault?.kernelErrors === undefined) return undefined;
   const { node, headline, kernelErrors } = fault;
   const pause = new PauseError('node.kernel-error', {
-    headline: `the kernel of ${node} has logged new errors since its turn, so ${consequence}`,
+    headline: `the kernel of ${node} has logged new errors since its update, so ${consequence}`,
     evidence: headline,
     advice: rich`review them with ${cmd`journalctl -k -p warning`} on ${node}; if they are harmless: ${cmd`proxroll resume`}`,
     kernelErrors,

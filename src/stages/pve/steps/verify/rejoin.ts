@@ -364,7 +364,7 @@ async function reportStoppedOnbootGuests(
   const { machine: node } = step;
   if (getStepElapsedMs(step, context) < manualRestartGraceMs) return;
   if (findNextNode(step, context.state()) === undefined) {
-    const [headline, advice] = [`it has stopped during the turn of ${node}`, `check the task log of ${node}, and start it`];
+    const [headline, advice] = [`it has stopped during the update of ${node}`, `check the task log of ${node}, and start it`];
     for (const { vmid, title } of down)
       await context.record({ type: 'warned', subject: title, headline, advice, stoppedVmid: vmid, isLost: true });
     return;

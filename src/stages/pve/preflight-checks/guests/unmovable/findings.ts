@@ -101,7 +101,7 @@ function buildAdvice(guests: readonly GuestFacts[], context: PreflightContext): 
   const lackOnlyATarget = guests.every((guest) => listOwnObstacles(guest, context).length === 0);
   const general = lackOnlyATarget
     ? `make at least one other node meet the requirements of ${guests.length === 1 ? 'this guest' : 'these guests'}`
-    : 'remove all of these obstacles';
+    : 'remove all of these blockers';
   const needsGeneral = tested.length === 0 || (lackOnlyATarget && tested.every(({ lines }) => lines !== undefined));
   const fixes = [...tested, ...(needsGeneral ? [{ how: general }] : [])].slice(0, maxSuggestedFixes);
   return { advice: formatSuggestedFixes(fixes), fixes };
