@@ -180,7 +180,7 @@ export const pveCheckExplanations: Readonly<
   },
   'reboot-due': {
     means:
-      'The node needs a reboot because a newer kernel is installed, `/run/reboot-required` exists, or an updated package requires one (libc6, systemd, dbus, microcode, firmware, ZFS).',
+      'The node needs a reboot because a newer kernel is installed, `/run/reboot-required` exists, or an updated package requires one (libc6, systemd, dbus, microcode, firmware, ZFS, a loaded driver).',
     fix: '',
   },
   'new-kernel': {
