@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { markup, type SafeHtml } from '../../src/report/html/markup.ts';
 import { cssColourVariables } from '../../src/report/html/stylesheet.ts';
 import { renderPage, type Page } from './page.ts';
@@ -21,7 +21,7 @@ export function renderManual(root: string): string {
   const paths = [frontPage, ...docs.sort().map((name) => `docs/${name}`), 'SECURITY.md', 'TESTING.md'];
   const pages = sortPages(paths.map((path) => renderPage(path, paths, read)));
   const contents = pages.find(({ path }) => path === contentsPage);
-  const script = compile(String(read('docgen/manual/browser/search.ts')));
+  const script = compile(root, 'docgen/manual/browser/search.ts');
   const scriptHash = createHash('sha256').update(script).digest('base64');
   return markup`<!doctype html>
 <html lang="en">
@@ -47,9 +47,10 @@ ${pages.map((page, index) => renderArticle(page, pages[index + 1]))}</main>
 }
 
 /** The build bundles this module, and esbuild cannot be part of a bundle, so it is required instead of imported. */
-function compile(source: string): string {
-  const { transformSync } = createRequire(import.meta.url)('esbuild') as typeof import('esbuild');
-  return transformSync(source, { loader: 'ts' }).code;
+function compile(root: string, path: string): string {
+  const { buildSync } = createRequire(import.meta.url)('esbuild') as typeof import('esbuild');
+  const { outputFiles } = buildSync({ absWorkingDir: resolve(root), entryPoints: [path], bundle: true, format: 'esm', write: false });
+  return outputFiles.map(({ text }) => text).join('');
 }
 
 /** The table of contents gives the order. Pages that it does not name come last. */

@@ -1,12 +1,5 @@
 /** Searches the manual in the browser, and marks the page that is shown. Everything else works without scripts. */
-
-/** A heading with the text up to the next one. */
-interface Section {
-  readonly id: string;
-  readonly title: string;
-  readonly page: string;
-  readonly text: string;
-}
+import { search, splitQuery, toPattern, type Section } from './ranking.ts';
 
 const maxResults = 30;
 const excerptLength = 180;
@@ -27,22 +20,6 @@ function getTitle(article: Element | null): string {
   return article?.querySelector('h1')?.textContent ?? '';
 }
 
-/** It matches only at the start of a word, because "roll" would otherwise find every "proxroll". */
-function toPattern(text: string): RegExp {
-  return new RegExp(`(?:^|[^a-z])${text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`, 'i');
-}
-
-/** A section must have every word. Words in its heading count most, and equal sections keep the manual's order. */
-function search(words: readonly string[]): readonly Section[] {
-  const patterns = words.map(toPattern);
-  const phrase = toPattern(words.join(' '));
-  const count = (text: string) => patterns.filter((pattern) => pattern.test(text)).length;
-  const score = ({ title, page, text }: Section) =>
-    (title.toLowerCase() === words.join(' ') ? 100 : 0) + 4 * count(title) + count(page) + Number(phrase.test(text));
-  sections ??= listSections();
-  return sections.filter(({ title, page, text }) => count(`${page} ${title} ${text}`) === words.length).sort((a, b) => score(b) - score(a));
-}
-
 function createElement(name: string, ...children: readonly (Node | string)[]): HTMLElement {
   const element = document.createElement(name);
   element.append(...children);
@@ -50,7 +27,8 @@ function createElement(name: string, ...children: readonly (Node | string)[]): H
 }
 
 function renderResult({ id, title, page, text }: Section, words: readonly string[]): HTMLElement {
-  const position = [words.join(' '), ...words].map((wanted) => text.search(toPattern(wanted))).find((found) => found >= 0) ?? 0;
+  const position =
+    [words, ...words.map((word) => [word])].map((wanted) => text.search(toPattern(...wanted))).find((found) => found >= 0) ?? 0;
   const start = text.lastIndexOf(' ', position - excerptLength / 3) + 1;
   const end = start + excerptLength;
   const link = createElement('a', title === page ? title : `${page} › ${title}`);
@@ -59,10 +37,11 @@ function renderResult({ id, title, page, text }: Section, words: readonly string
 }
 
 function showResults(query: string, results: HTMLElement): void {
-  const words = query.toLowerCase().match(/\S+/g) ?? [];
+  const words = splitQuery(query);
   results.hidden = words.length === 0;
   if (words.length === 0) return;
-  const found = search(words);
+  sections ??= listSections();
+  const found = search(words, sections);
   const limit = found.length > maxResults ? `. These are the first ${maxResults}` : '';
   const summary = found.length === 0 ? 'No section has all of these words.' : `Sections found: ${found.length}${limit}.`;
   results.replaceChildren(createElement('p', summary), ...found.slice(0, maxResults).map((section) => renderResult(section, words)));

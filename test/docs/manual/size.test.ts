@@ -35,6 +35,14 @@ test('at most a quarter of the sentences for reading have a negation or an excep
   assert.ok(sentences.length > 200 && exceptions.length <= sentences.length / 4);
 });
 
+for (const heading of ['### Suspect versions', '## Copies'])
+  test(`the rules under "${heading}" fit on one screen of 120 by 30 characters`, () => {
+    const [, rest = ''] = readRepositoryFile('docs/guest-updates.md').split(`\n${heading}\n`);
+    const [section = ''] = rest.split(/^#/m);
+    const rows = section.split('\n').reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / 120)), 0);
+    assert.ok(section !== '' && rows <= 30, `it has ${rows} rows`);
+  });
+
 test('finds the sentences of a page', () => {
   const page =
     '# No title\n\nIt is **not** `never`. See [this](no.md).\n\n```yaml\na: never\n```\n\n| no |\n\n    echo no\n\n1. It works.\n';
