@@ -1,4 +1,4 @@
-/** The source files that are mutated, and the tests that must notice each mutant. */
+/** The source files that are mutated. */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -18,9 +18,6 @@ export interface Area {
   readonly name: string;
   readonly source: string;
   readonly group: string;
-  readonly requiredPercent: number;
-  /** The paths of test files, and the names of scenarios. */
-  readonly tests: readonly string[];
   /** True if the text of messages is not mutated. */
   readonly excludesWording: boolean;
 }
@@ -36,7 +33,7 @@ export const areaGroups: readonly AreaGroup[] = [
 ];
 
 export function listAreas(): readonly Area[] {
-  return areaGroups.flatMap(({ name: group, requiredPercent, sources, dataFiles = [], extraTests }) =>
+  return areaGroups.flatMap(({ name: group, sources, dataFiles = [] }) =>
     sources
       .flatMap((path) => (path.endsWith('/') ? listFiles(path.slice(0, -1), '.ts') : [path]))
       .filter((source) => !dataFiles.includes(source))
@@ -46,8 +43,6 @@ export function listAreas(): readonly Area[] {
           name,
           source,
           group,
-          requiredPercent,
-          tests: [...new Set([...findTests(name), ...(extraTests[name] ?? [])])],
           // In a client, a string with spaces is usually a script or the output of a command.
           excludesWording: /^(engine|stages|cli)\//.test(name) && !name.includes('/clients/'),
         };
@@ -68,16 +63,7 @@ export function listScenarios(): readonly string[] {
   return readdirSync(join(root, 'test/scenarios')).sort();
 }
 
-/** A part of a gate that has no test file of its own is tested through the gates that use it. */
-function findTests(name: string): readonly string[] {
-  const own = `test/${name}.test.ts`;
-  // The decisions about guests are one state machine, whose tables cover several files at once.
-  if (name.startsWith('stages/pve/guest-decisions/')) return listFiles('test/stages/pve/guest-decisions', '.test.ts');
-  if (existsSync(join(root, own))) return [own];
-  return name.startsWith('gates/') ? listFiles('test/gates', '.test.ts') : [];
-}
-
-function listFiles(folder: string, suffix: string): readonly string[] {
+export function listFiles(folder: string, suffix: string): readonly string[] {
   if (!existsSync(join(root, folder))) return [];
   return readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith(suffix))

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type BuildOptions } from 'esbuild';
 import { inlineShippedRecipes } from '../src/model/recipes/shipped-recipes.mjs';
-import { isTestFile, root, type Area } from './areas.ts';
+import { isTestFile, root } from './areas.ts';
 import { MutationError } from './stryker.ts';
 import type { RegisteredTest } from './test-registry.ts';
 
@@ -18,7 +18,7 @@ const options = { bundle: true, format: 'esm', platform: 'node', target: 'node18
 const importStatement = /^import (?:[^;"]+ from )?"[^"]+";$/gm;
 
 /** @throws MutationError if the tests cannot be bundled. */
-export async function writeTestBundle({ source, tests }: Area, instrumentedCode: string, outfile: string): Promise<void> {
+export async function writeTestBundle(source: string, tests: readonly string[], instrumentedCode: string, outfile: string): Promise<void> {
   const loaders = tests.map((name) => {
     const load = isTestFile(name)
       ? `import(${JSON.stringify(`./${name}`)})`

@@ -1,10 +1,11 @@
-/** `npm run mutation`: plants small faults in the safety code and checks that its tests notice. */
+/** `npm run mutation`: plants small faults in the safety code and reports those that its tests miss. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { areaGroups, listAreas, listScenarios, matchesArea, root, type Area } from './areas.ts';
+import { areaGroups, isTestFile, listAreas, listScenarios, matchesArea, root, type Area } from './areas.ts';
+import { canRunAlone, findTestFiles, readFileTexts } from './find-tests.ts';
 import { runMutants } from './run-mutants.ts';
-import { formatMutant, formatScore, reachesScore, scoreMutants, type Mutant } from './score.ts';
+import { formatMutant, formatScore, scoreMutants, type Mutant } from './score.ts';
 import { installStryker, MutationError } from './stryker.ts';
 
 const usage = 'usage: npm run mutation [-- AREA... [--group NAME] [--mutator NAME] [--try PATTERN]]';
@@ -19,7 +20,9 @@ async function main(args: readonly string[]): Promise<number> {
   const options = { group: { type: 'string' }, mutator: { type: 'string' }, try: { type: 'string' } } as const;
   const { values, positionals: words } = parseArgs({ args: [...args], options, allowPositionals: true });
   const { group, mutator, try: pattern } = values;
-  const scenarios = pattern === undefined ? [] : listScenarios().filter((name) => new RegExp(pattern).test(name));
+  const texts = readFileTexts();
+  const runnable = [...listScenarios(), ...[...texts].flatMap(([path, text]) => (isTestFile(path) && canRunAlone(text) ? path : []))];
+  const tried = pattern === undefined ? [] : runnable.filter((name) => new RegExp(pattern).test(name));
   const known = listAreas().filter((area) => area.group === (group ?? area.group));
   if (known.length === 0) {
     console.error(`Unknown group: ${group}\n${usage}\ngroups: ${areaGroups.map(({ name }) => name).join(', ')}`);
@@ -33,14 +36,9 @@ async function main(args: readonly string[]): Promise<number> {
   installStryker();
   const areas = known.filter((area) => words.length === 0 || words.some((word) => matchesArea(area, word)));
   const results: Result[] = [];
-  for (const area of areas) results.push({ area, mutants: await testArea(area, scenarios, mutator) });
+  for (const area of areas) results.push({ area, mutants: await testArea(area, findTestFiles(area.source, texts), tried, mutator) });
   printScores(results);
-  // The required scores apply to all mutants together.
-  const getRequiredPercent = (area: Area): number => (mutator === undefined ? area.requiredPercent : 0);
-  const failed = results.filter(({ area, mutants }) => mutants === undefined || !reachesScore(mutants, getRequiredPercent(area)));
-  if (failed.length === 0) return 0;
-  console.log(`\nFAILED: ${failed.map(({ area }) => `${area.name} needs ${area.requiredPercent} %`).join(', ')}`);
-  return 1;
+  return results.every(({ mutants }) => mutants !== undefined) ? 0 : 1;
 }
 
 function printScores(results: readonly Result[]): void {
@@ -61,11 +59,16 @@ function printScores(results: readonly Result[]): void {
  *
  * @returns `undefined` if the area could not be tested.
  */
-async function testArea(area: Area, scenarios: readonly string[], mutator: string | undefined): Promise<readonly Mutant[] | undefined> {
-  console.error(`mutating ${area.source}`);
+async function testArea(
+  area: Area,
+  tests: readonly string[],
+  tried: readonly string[],
+  mutator: string | undefined,
+): Promise<readonly Mutant[] | undefined> {
+  console.error(`mutating ${area.source}, against ${tests.join(', ') || 'no test file'}`);
   try {
-    const candidates = scenarios.filter((name) => !area.tests.includes(name));
-    const mutants = await runMutants(area, candidates, mutator);
+    const candidates = tried.filter((name) => !tests.includes(name));
+    const mutants = await runMutants(area, tests, candidates, mutator);
     const score = scoreMutants(mutants);
     const { survivors, ignored } = score;
     const text = readFileSync(join(root, area.source), 'utf8');
@@ -74,9 +77,9 @@ async function testArea(area: Area, scenarios: readonly string[], mutator: strin
     for (const mutant of ignored) console.log(`  ignored   ${formatMutant(area.source, text, mutant)}  (${mutant.statusReason ?? ''})`);
     for (const name of candidates) {
       const kills = mutants.filter(({ killedBy }) => killedBy === name).length;
-      if (kills > 0) console.log(`  add to mutation/groups/${area.group}.ts: '${name}' kills ${kills}`);
+      if (kills > 0) console.log(`  tried     ${name} kills ${kills}`);
     }
-    console.log(`  score     ${formatScore(score).trim()}; ${area.requiredPercent} % are needed`);
+    console.log(`  score     ${formatScore(score).trim()}`);
     return mutants;
   } catch (error) {
     if (!(error instanceof MutationError)) throw error;

@@ -14,22 +14,26 @@ const baseCpuLimitMs = 10_000;
 const originalCpuLimitMs = 120_000;
 
 /**
- * @param candidates - Scenarios to try on the mutants that the area's own tests miss.
+ * @param candidates - Further scenarios and test files to try on the mutants that the area's own tests miss.
  * @param mutator - The only mutator to use. The default is all.
- * @throws MutationError if the area cannot be tested, for example because its tests fail without any mutant.
+ * @throws MutationError if the area cannot be tested, for example because its tests cannot be loaded.
  */
-export async function runMutants(area: Area, candidates: readonly string[], mutator?: string): Promise<readonly Mutant[]> {
+export async function runMutants(
+  area: Area,
+  ownTests: readonly string[],
+  candidates: readonly string[],
+  mutator?: string,
+): Promise<readonly Mutant[]> {
   const { name, source, excludesWording } = area;
   if (!existsSync(join(root, source)))
     throw new MutationError(`${source} does not exist. Correct the list in mutation/groups/${area.group}.ts.`);
-  if (area.tests.length === 0) console.error(`${source} has no unit test. Write test/${name}.test.ts.`);
   const text = readFileSync(join(root, source), 'utf8');
   const { code, mutants } = await instrumentSource(source, text, excludesWording, mutator);
   if (!mutants.some(({ status }) => status === 'Pending')) return mutants;
-  const tests = [...area.tests, ...candidates];
+  const tests = [...ownTests, ...candidates];
   const bundlePath = join(root, 'build/mutation', name, 'tests.mjs');
   const workerPath = join(root, 'build/mutation', name, 'worker.mjs');
-  await Promise.all([writeTestBundle({ ...area, tests }, code, bundlePath), writeWorkerBundle(workerPath)]);
+  await Promise.all([writeTestBundle(source, tests, code, bundlePath), writeWorkerBundle(workerPath)]);
   const verdicts = new Map<string, Verdict>();
   for (;;) {
     const mutantIds = mutants.filter(({ id, status }) => status === 'Pending' && !verdicts.has(id)).map(({ id }) => id);
@@ -54,6 +58,7 @@ async function runWorker(path: string, job: WorkerJob, verdicts: Map<string, Ver
       watchdog = setInterval(() => readCpuMs() > (running?.untilCpuMs ?? Infinity) && onHang(), 250);
       worker.on('message', (message: WorkerMessage) => {
         if (message.type === 'broken') return reject(new MutationError(message.message));
+        if (message.type === 'left-out') return console.error(`  left out  ${message.message}`);
         if (message.type === 'running') {
           const limitMs = message.mutantId === undefined ? originalCpuLimitMs : baseCpuLimitMs + 5 * message.usualMs;
           running = { mutantId: message.mutantId, untilCpuMs: readCpuMs() + limitMs };

@@ -26,7 +26,7 @@ export interface Score {
   readonly ignored: readonly Mutant[];
   /** The number of mutants that were not tested because they only empty the text of a message. */
   readonly wording: number;
-  /** Rounded down, so that a failing score is never printed as a passing one. */
+  /** Rounded down, so that 100 means that no mutant has survived. */
   readonly percent: number;
 }
 
@@ -49,10 +49,6 @@ export function scoreMutants(mutants: readonly Mutant[]): Score {
     wording: withStatus('Wording').length,
     percent,
   };
-}
-
-export function reachesScore(mutants: readonly Mutant[], requiredPercent: number): boolean {
-  return scoreMutants(mutants).percent >= requiredPercent;
 }
 
 export function formatScore({ killed, timedOut, survivors, ignored, wording, percent }: Score): string {

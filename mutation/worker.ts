@@ -23,6 +23,7 @@ export type WorkerMessage =
   /** `mutantId` is missing while the original code runs. */
   | { readonly type: 'running'; readonly mutantId: string | undefined; readonly usualMs: number }
   | { readonly type: 'verdict'; readonly mutantId: string; readonly verdict: Verdict }
+  | { readonly type: 'left-out'; readonly message: string }
   | { readonly type: 'broken'; readonly message: string };
 
 /** What a test did on the original code. */
@@ -143,7 +144,13 @@ async function testMutants(): Promise<void> {
   const profiles: TestProfile[] = [];
   for (const file of job.tests)
     for (const [index, { title, run }] of (await shared(file)).entries())
-      profiles.push({ file, index, title, kills: 0, ...(await measure(`${file}: "${title}"`, run)) });
+      try {
+        profiles.push({ file, index, title, kills: 0, ...(await measure(`${file}: "${title}"`, run)) });
+      } catch (error) {
+        // Such a test needs more than the registry offers, such as a test context. It can kill no mutant.
+        if (!(error instanceof BrokenTestError)) throw error;
+        send({ type: 'left-out', message: error.message.replace('\n', ' ') });
+      }
 
   const findVerdict = async (mutantId: string): Promise<Verdict> => {
     // A mutant that is reached while modules load may be stored in a constant, so it needs its own program and can affect any test.

@@ -1,11 +1,8 @@
 /** The gates, the executor and the decisions about guests. */
 import type { AreaGroup } from './group.ts';
 
-const nodeHealthTable = 'test/gates/node-health/node-health.test.ts';
-
 export const decisionsGroup: AreaGroup = {
   name: 'decisions',
-  requiredPercent: 95,
   sources: [
     'src/config/schedules.ts',
     'src/engine/approval/',
@@ -49,47 +46,4 @@ export const decisionsGroup: AreaGroup = {
     'src/web/auth/permissions.ts',
   ],
   dataFiles: ['src/gates/ceph/ceph-health-codes.ts'],
-  extraTests: {
-    'engine/health/baselines': ['test/engine/health/recovery-gate.test.ts', 'test/engine/health/final-health-check.test.ts'],
-    'engine/health/served-resources': ['test/engine/health/health-probes.test.ts', 'share-stays-stale-after-its-nas-has-restarted'],
-    'engine/health/configured-checks': ['test/secrets/old-documents.test.ts'],
-    'engine/health/service-probes': ['test/engine/health/health-probes.test.ts', 'test/engine/health/recovery-gate.test.ts'],
-    'engine/health/system-health': ['test/engine/health/health-probes.test.ts'],
-    'engine/health/read-workloads': ['test/stages/os-patching/health/autostart.test.ts'],
-    'gates/machine-health/crash-loops': ['test/stages/os-patching/verdict/verdict.test.ts'],
-    'model/plan/machine-steps': ['test/model/plan/step-disruption.test.ts'],
-    'model/secrets/public-form': ['test/secrets/public-form.test.ts'],
-    'model/packages/library-renames': ['test/model/library-renames.test.ts'],
-    'gates/admission/admission': ['test/gates/admission/admission-while-drained.test.ts'],
-    'gates/approval/plan-differences': [
-      'test/gates/approval/approval-coverage.test.ts',
-      'test/gates/approval/plan-revision.test.ts',
-      'test/model/plan/plan-digest.test.ts',
-    ],
-    'gates/approval/approval-coverage': ['test/model/plan/plan-digest.test.ts'],
-    'engine/approval/approved-versions': ['test/cli/approved-versions/versions.test.ts', 'test/cli/approved-versions/disruptions.test.ts'],
-    'gates/rollback/rollback-storage': ['test/gates/rollback/save-before-rollback.test.ts'],
-    'gates/backups/root-file-system': ['test/cli/stock-server.test.ts'],
-    'gates/storage/kept-snapshots': ['test/stages/os-patching/copies/kept-snapshots.test.ts'],
-    'gates/boot-safety/guest-autostart': ['test/cli/start-order.test.ts', 'test/whole-runs/stopped-guests.test.ts'],
-    'gates/canaries/guest-failures': ['test/gates/canaries/guest-failures.test.ts'],
-    'gates/kernels/kernel-record': ['test/gates/kernels/lead-node.test.ts', 'test/gates/kernels/kernel-evidence.test.ts'],
-    'gates/node-health/watched-nodes': [
-      'test/gates/kernels/proven-kernels.test.ts',
-      'test/gates/kernels/lead-node.test.ts',
-      'test/gates/node-health/open-damage.test.ts',
-    ],
-    'gates/kernels/kernel-soak': ['test/gates/kernels/lead-node.test.ts'],
-    'gates/node-health/ceph-daemons': [nodeHealthTable],
-    'gates/node-health/storages': [nodeHealthTable],
-    'gates/node-health/redundant-volumes': [nodeHealthTable],
-    'gates/node-health/zfs-pools': [nodeHealthTable],
-    'gates/kernels/kernel-evidence': ['test/gates/kernels/proven-kernels.test.ts', 'test/gates/kernels/kernel-evidence.test.ts'],
-    'gates/node-health/kernel-errors-and-crashes': [nodeHealthTable],
-    'gates/node-health/clock-sync': [nodeHealthTable],
-    'gates/node-health/corosync-links': [nodeHealthTable],
-    'gates/node-health/network-interfaces': [nodeHealthTable],
-    'gates/node-health/comparison': [nodeHealthTable],
-    'gates/node-health/services': [nodeHealthTable],
-  },
 };

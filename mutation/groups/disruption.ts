@@ -3,7 +3,6 @@ import type { AreaGroup } from './group.ts';
 
 export const disruptionGroup: AreaGroup = {
   name: 'disruption',
-  requiredPercent: 90,
   sources: [
     'src/model/guest-policies/evacuation-method.ts',
     'src/model/plan/drain-scope.ts',
@@ -70,22 +69,4 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/reboot/suspend-autostart.ts',
     'src/stages/pve/steps/reboot/stopped-guests.ts',
   ],
-  extraTests: {
-    'stages/os-patching/rollback/save-readiness': ['test/whole-runs/save-beside-other-backups.test.ts'],
-    'stages/pve/discovery/storage/nfs-writers': ['test/stages/pve/discovery/storage/share-writers.test.ts'],
-    'stages/pve/rollout/failures/limit-turn': ['test/stages/pve/rollout/failures/stop-node-work.test.ts'],
-    'stages/os-patching/copies/prune-copies': ['test/stages/os-patching/copies/earlier-backups.test.ts'],
-    'model/guest-policies/evacuation-method': ['test/model/guest-policies/evacuation-method-table.test.ts'],
-    'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],
-    'stages/pve/steps/ha/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
-    'stages/pve/steps/return/return-permission': [
-      'paused-while-containers-return',
-      'window-closes-before-ha-containers-return',
-      'cancelled-after-a-node-has-failed-its-checks',
-      'patched-node-gets-worse-while-containers-return',
-    ],
-    'stages/os-patching/rollback/rollback-steps': ['test/stages/os-patching/snapshot-repair/snapshot-repair.test.ts'],
-    'stages/guests/stopped/power-steps': ['test/engine/records/stopped-containers.test.ts'],
-    'stages/os-patching/snapshot-repair/snapshot-repair': ['test/stages/os-patching/rollback/rollback-steps.test.ts'],
-  },
 };

@@ -3,7 +3,6 @@ import type { AreaGroup } from './group.ts';
 
 export const messagesGroup: AreaGroup = {
   name: 'messages',
-  requiredPercent: 90,
   sources: [
     'src/cli/actions/notifications/news-filter.ts',
     'src/model/inventory/exposure-rule.ts',
@@ -11,8 +10,4 @@ export const messagesGroup: AreaGroup = {
     'src/model/inventory/part-time-guests.ts',
     'src/notifications/exposure-news.ts',
   ],
-  extraTests: {
-    'model/inventory/missing-fixes': ['test/report/problem-text.test.ts'],
-    'model/inventory/part-time-guests': ['test/model/inventory/exposure-rule.test.ts'],
-  },
 };

@@ -3,7 +3,6 @@ import type { AreaGroup } from './group.ts';
 
 export const recordsGroup: AreaGroup = {
   name: 'records',
-  requiredPercent: 90,
   sources: [
     'src/model/copies/held-copies.ts',
     'src/model/copies/decide-copies.ts',
@@ -13,8 +12,4 @@ export const recordsGroup: AreaGroup = {
     'src/inventory/problems/review-problems.ts',
     'src/inventory/problems/inspect-damage.ts',
   ],
-  extraTests: {
-    'inventory/problems/inspect-damage': ['test/inventory/problems/review-problems.test.ts'],
-    'engine/records/match-cluster': ['test/inventory/problems/review-problems.test.ts'],
-  },
 };

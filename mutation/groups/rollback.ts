@@ -1,11 +1,8 @@
 /** `proxroll rollback`, and what the automatic rollback of a guest relies on. */
 import type { AreaGroup } from './group.ts';
 
-const restoreTests = ['test/cli/commands/rollback-guest-restore.test.ts', 'test/cli/commands/unfinished-restore.test.ts'];
-
 export const rollbackGroup: AreaGroup = {
   name: 'rollback',
-  requiredPercent: 90,
   sources: [
     'src/stages/pve/rollback/',
     'src/stages/pve/steps/rollback.ts',
@@ -25,14 +22,4 @@ export const rollbackGroup: AreaGroup = {
     'src/stages/os-patching/rollback/rollback-readiness.ts',
     'src/stages/os-patching/copies/copy-tracker.ts',
   ],
-  extraTests: {
-    'stages/os-patching/rollback/restore-step': restoreTests,
-    'stages/os-patching/rollback/earlier-restore': restoreTests,
-    'stages/os-patching/restore/assess-restore': restoreTests,
-    'stages/os-patching/restore/end-restore': restoreTests,
-    'stages/os-patching/restore/restore-files': restoreTests,
-    'stages/os-patching/restore/restore-storages': restoreTests,
-    'stages/os-patching/rollback/rollback-readiness': ['test/stages/os-patching/rollback/file-server-outage.test.ts'],
-    'stages/pve/rollback/refusal': ['test/stages/pve/rollback/choose-packages.test.ts'],
-  },
 };

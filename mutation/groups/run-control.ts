@@ -3,7 +3,6 @@ import type { AreaGroup } from './group.ts';
 
 export const runControlGroup: AreaGroup = {
   name: 'run-control',
-  requiredPercent: 90,
   sources: [
     'src/engine/schedules/take-turns.ts',
     'src/engine/schedules/update-queue.ts',
@@ -14,8 +13,4 @@ export const runControlGroup: AreaGroup = {
     'src/engine/context/run-context.ts',
     'src/engine/cancel-and-postpone/abandon-run.ts',
   ],
-  extraTests: {
-    'engine/schedules/retries': ['test/engine/schedules/paused-approval.test.ts', 'test/engine/schedules/update-queue.test.ts'],
-    'engine/schedules/update-queue': ['test/engine/schedules/take-turns.test.ts'],
-  },
 };

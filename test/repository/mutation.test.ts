@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
-import { areaGroups, isTestFile, listAreas, matchesArea } from '../../mutation/areas.ts';
-import { formatMutant, formatScore, isWording, reachesScore, scoreMutants, type Mutant } from '../../mutation/score.ts';
+import { listAreas, matchesArea } from '../../mutation/areas.ts';
+import { findTestFiles } from '../../mutation/find-tests.ts';
+import { formatMutant, formatScore, isWording, scoreMutants, type Mutant } from '../../mutation/score.ts';
 import { statementDeletion, type SyntaxPath } from '../../mutation/statement-deletion.ts';
 
 const location = { start: { line: 2, column: 7 }, end: { line: 3, column: 6 } };
@@ -12,16 +13,16 @@ function mutants(counts: Readonly<Record<string, number>>): readonly Mutant[] {
   return Object.entries(counts).flatMap(([status, length]) => Array.from({ length }, () => ({ status, location })));
 }
 
-const scores: readonly [counts: Readonly<Record<string, number>>, passed: boolean, text: string][] = [
-  [{ Killed: 19, Survived: 1 }, true, ' 95.0 %  19 of 20 killed'],
-  [{ Killed: 1899, Survived: 100 }, false, ' 94.9 %  1899 of 1999 killed'],
-  [{ Killed: 3, Timeout: 1, Ignored: 2 }, true, '100.0 %  4 of 4 killed, 1 by timeout, 2 ignored'],
-  [{ Killed: 1, RuntimeError: 1 }, false, ' 50.0 %  1 of 2 killed'],
-  [{ Killed: 1, NoCoverage: 1, Wording: 3 }, false, ' 50.0 %  1 of 2 killed, 3 excluded as wording'],
+const scores: readonly [counts: Readonly<Record<string, number>>, text: string][] = [
+  [{ Killed: 19, Survived: 1 }, ' 95.0 %  19 of 20 killed'],
+  [{ Killed: 1899, Survived: 100 }, ' 94.9 %  1899 of 1999 killed'],
+  [{ Killed: 3, Timeout: 1, Ignored: 2 }, '100.0 %  4 of 4 killed, 1 by timeout, 2 ignored'],
+  [{ Killed: 1, RuntimeError: 1 }, ' 50.0 %  1 of 2 killed'],
+  [{ Killed: 1, NoCoverage: 1, Wording: 3 }, ' 50.0 %  1 of 2 killed, 3 excluded as wording'],
 ];
-for (const [counts, passed, text] of scores)
-  test(`${passed ? 'passes' : 'fails'} an area with the mutants ${JSON.stringify(counts)}`, () => {
-    assert.deepEqual([reachesScore(mutants(counts), 95), formatScore(scoreMutants(mutants(counts)))], [passed, text]);
+for (const [counts, text] of scores)
+  test(`scores an area with the mutants ${JSON.stringify(counts)}`, () => {
+    assert.equal(formatScore(scoreMutants(mutants(counts))), text);
   });
 
 test('prints a survivor on one line, with the code that it replaced', () => {
@@ -54,16 +55,25 @@ test('excludes wording in the engine, but not in the gates or in a client', () =
   assert.deepEqual(names.map(excludesWording), [true, true, true, false, false]);
 });
 
-test('lists extra tests only for areas, files and scenarios that exist', () => {
-  const areas = listAreas();
-  const exists = (name: string) => existsSync(new URL(isTestFile(name) ? `../../${name}` : `../scenarios/${name}`, import.meta.url));
-  const missing = areaGroups.flatMap(({ name: group, extraTests }) =>
-    Object.entries(extraTests).flatMap(([area, tests]) => [
-      ...(areas.some((known) => known.name === area && known.group === group) ? [] : [area]),
-      ...tests.filter((name) => !exists(name)),
-    ]),
+test('finds the tests of a file by name and by import, or else those of the files that use it', () => {
+  const load = (names: string, path: string): string => `import ${names} from '${path}';\n`;
+  const runner = load('{ test }', 'node:test');
+  const texts = new Map([
+    ['src/a/gate.ts', `${load('{ part }', './part.ts')}${load('{ rule }', './rule.ts')}`],
+    ['src/a/part.ts', ''],
+    ['src/a/rule.ts', ''],
+    ['test/a/gate.test.ts', runner],
+    ['test/b/gate.test.ts', runner],
+    ['test/b/rule.test.ts', runner],
+    ['test/table.test.ts', `${runner}${load('{\n  gate,\n}', '../src/a/gate.ts')}`],
+    ['test/types.test.ts', `${runner}${load('type { Gate }', '../src/a/gate.ts')}`],
+    ['test/hooks.test.ts', `${load('{ after, test }', 'node:test')}${load('{ gate }', '../src/a/gate.ts')}`],
+  ]);
+  const ofGate = ['test/a/gate.test.ts', 'test/table.test.ts'];
+  assert.deepEqual(
+    ['gate', 'part', 'rule'].map((name) => findTestFiles(`src/a/${name}.ts`, texts)),
+    [ofGate, ofGate, ['test/b/rule.test.ts']],
   );
-  assert.deepEqual(missing, []);
 });
 
 test('mutates only files that exist, and each of them once', () => {
