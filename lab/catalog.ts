@@ -104,7 +104,13 @@ export const proofCatalog = {
     summary: 'drains another node and then the local one, and powers each off and on, and purges the package during a drain',
     variants: onTrixie,
     cost: { minutes: 8 },
-    everyRelease: onTrixie,
+    guards: [
+      'src/cli/commands/drain.ts',
+      'src/engine/locks/orphaned-drain.ts',
+      'src/gates/drain/undrain.ts',
+      'src/stages/pve/rollout/manual-drain-turn.ts',
+      'src/stages/pve/rollout/undrain-readiness.ts',
+    ],
   },
   'bad-updates': {
     usage: 'DEB',
@@ -137,7 +143,7 @@ export const proofCatalog = {
     summary: 'five runs of the timer while one guest has a broken repository, one a failing command and one backups under /mnt',
     variants: onTrixie,
     cost: { minutes: 8 },
-    everyRelease: onTrixie,
+    guards: ['src/inventory/problems', 'src/stages/os-patching/backup', 'systemd'],
   },
   'slow-services': {
     usage: 'DEB',
@@ -348,7 +354,7 @@ export const proofCatalog = {
     summary: 'an unattended week in which the repository is away twice, and a node stays broken for three nights',
     variants: onTrixie,
     cost: { minutes: 15, cores: 0.25 },
-    everyRelease: onTrixie,
+    guards: ['src/engine/schedules', 'systemd'],
   },
   hooks: {
     usage: 'DEB',

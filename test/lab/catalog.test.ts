@@ -51,7 +51,7 @@ test('every release runs the upgrades from the previous one, and the proof on re
 
 test('the proofs of every release fit into their share of the 90 minutes of `./build.sh test all`', () => {
   const coreMinutes = listReleaseRuns().reduce((sum, { cost }) => sum + cost.minutes * cost.cores, 0);
-  assert.ok(coreMinutes <= 70, `they cost ${coreMinutes} minutes of CPU`);
+  assert.ok(coreMinutes <= 60, `they cost ${coreMinutes} minutes of CPU`);
 });
 
 test('selects a proof only if a folder that it guards has changed, and no variant of every release', () => {
