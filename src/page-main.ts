@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { withUpgradedState } from './upgrade/state-files.ts';
 import { createFileStateStore } from './adapters/files/file-store.ts';
-import { requestOverUnixSocket } from './adapters/network/line-socket.ts';
+import { createLineClient, requestOverUnixSocket } from './adapters/network/line-socket.ts';
 import { createHttpClient } from './adapters/network/http-client.ts';
 import { startWebServer } from './adapters/network/web-server.ts';
 import { createSystemClock } from './adapters/process/system-clock.ts';
@@ -31,6 +31,8 @@ const stateFolder = '/var/lib/proxroll';
 const certificateFolder = process.env['RUNTIME_DIRECTORY'] ?? '/run/proxroll-page';
 /** The root process that performs the actions requested in the web UI listens on this socket. */
 const actionSocketPath = '/run/proxroll-page-act.sock';
+/** `share/watch-web-inputs` answers on this socket. */
+const askWatcher = createLineClient('/run/proxroll-page-watch.sock', 10_000);
 
 const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${certificateFolder}/${name}`, 'utf8')));
@@ -50,7 +52,13 @@ const requestHandler = createWebUiRequestHandler({
       }),
     ),
   isServiceActive: () => Promise.resolve(isActive('proxroll.service')),
-  isSummaryBeingSaved: () => isActive('proxroll-page-status.service'),
+  summaryService: {
+    readInputs: async () => {
+      const [config, others] = (await askWatcher('read'))?.split(' ') ?? [];
+      return config === undefined || others === undefined ? undefined : { config, others };
+    },
+    renew: () => askWatcher('renew'),
+  },
 });
 const server = await startWebServer({ fd: listenFd }, { key, cert }, requestHandler, (error) => process.stderr.write(`${String(error)}\n`));
 await Promise.race([server.idle(idleTimeoutMs), clock.sleep(maxLifetimeMs)]);

@@ -424,6 +424,8 @@ export interface CliActions extends SetupActions {
   acceptMachine(title: string): Promise<boolean>;
   /** Updates the inventory and the metrics file after a pause or a cancellation, without refreshing the package lists. */
   inspectAfterRun(): Promise<void>;
+  /** Stores in the inventory which machines the configuration selects now. A run in progress does that itself when it ends. */
+  updateEnrolment(): Promise<void>;
   /** Reads from the cluster lock whether this node has begun a drain that no journal accounts for. */
   readOrphanedDrain(): Promise<QueryResult<OrphanedDrain | 'none'>>;
   /**
@@ -480,8 +482,8 @@ export interface CliActions extends SetupActions {
   turnPageOn(): Promise<WebUiStatus>;
   turnPageOff(): Promise<void>;
   saveScheduleSummary(summary: ScheduleSummary): Promise<void>;
-  /** Returns true while the web UI is on, whose timer keeps that summary current. */
-  hasScheduleSummary(): Promise<boolean>;
+  /** Returns `undefined` unless the web UI is on, whose timer keeps that summary current. */
+  readScheduleSummary(): Promise<ScheduleSummary | undefined>;
   /** Sets the text that `systemctl status` shows. Outside a service this does nothing. */
   setServiceStatus(text: string): void;
 }

@@ -205,7 +205,7 @@ async function inspectGuestOrMachine(
   // The records may be older than the refresh, whose error the row shows anyway.
   const inspection = await inspectMachineOrSkip(target.machine, cluster, { ...context.history, records: [] }, runtime);
   const machine = withRestartRisks(target.machine, inspection, cluster, runtime.config, context.history);
-  const { system, observed } = inspection;
+  const { system, observed, plannedHold } = inspection;
   const driver = (system && findDriverForSystem(system)) ?? packageManagerDrivers.apt;
   const hidden =
     done.hidden ??
@@ -231,7 +231,7 @@ async function inspectGuestOrMachine(
   const release = system && limitToCommunity(await readRelease(machine, system.name, hostShell, context.distroInfo, nowMs), fixSources);
   const listed = addSkipReason(target.row, skipReason);
   const patchStatus = buildPatchStatus(machine, inspection, listed);
-  const row = { ...listed, ...omitUndefined({ release, patchStatus }), ...describeExpectedSkip(inspection) };
+  const row = { ...listed, ...omitUndefined({ release, patchStatus, plannedHold }), ...describeExpectedSkip(inspection) };
   if (inspection.kind === 'patchable' && inspection.commandOnly !== undefined)
     return { ...row, reading: buildCommandOnlyReading(machine, inspection, nowMs) };
   if (observed === undefined) {

@@ -9,7 +9,7 @@ import type { WebUiViewData } from './page-data.ts';
 import { isBeingCancelled, isRunActive } from './views/runs/run.ts';
 
 export function collectAttentionFacts(data: WebUiViewData): AttentionFacts {
-  const { stored, summary, rootFacts } = data;
+  const { stored, summary, rootFacts, helperState } = data;
   return {
     runs: listCurrentRuns(data),
     inventory: valueOrDefault(stored.inventory, undefined),
@@ -17,6 +17,7 @@ export function collectAttentionFacts(data: WebUiViewData): AttentionFacts {
     // An outdated summary makes the dashboards say so, and the pages must not know better.
     timer: stored.summary === undefined ? rootFacts?.timer : summary,
     hasOrphanedDrain: summary?.hasOrphanedDrain === true,
+    areHoldsUnknown: helperState !== undefined,
   };
 }
 

@@ -20,7 +20,7 @@ import { createRenderCache, type RenderCache } from './render-cache.ts';
 import { listRecentEvents, type DisplayedEvent } from './run-events.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 import { readOpenProblems } from '../engine/records/record-store.ts';
-import { endExpiredDismissals, releaseExpiredHolds } from '../model/inventory/expiry.ts';
+import { applyHoldDates, endExpiredDismissals } from '../model/inventory/expiry.ts';
 import { readStoredSummary, type ScheduleSummary } from './status-api/schedule-summary.ts';
 
 export interface DisplayedRun {
@@ -110,9 +110,9 @@ export async function readWebUiStoredData(store: WebUiStore, previous?: WebUiSto
   });
 }
 
-/** Holds and dismissals end without a change to any file. */
+/** Holds begin and end, and dismissals end, without a change to any file. */
 export function applyExpiry(stored: WebUiStoredData, nowMs: number): WebUiStoredData {
-  const inventory = mapQueryResult(stored.inventory, (value) => releaseExpiredHolds(value, nowMs));
+  const inventory = mapQueryResult(stored.inventory, (value) => applyHoldDates(value, nowMs));
   const problems = mapQueryResult(stored.problems, (value) => endExpiredDismissals(value, nowMs));
   const isSame = <T>(a: QueryResult<T>, b: QueryResult<T>): boolean => !a.known || !b.known || a.value === b.value;
   return isSame(inventory, stored.inventory) && isSame(problems, stored.problems)
@@ -256,7 +256,8 @@ export interface WebUiViewData {
   readonly summary?: ScheduleSummary | undefined;
   /** Data that only root can read. It is missing until the root helper has answered. */
   readonly rootFacts?: WebUiRootOnlyData;
-  readonly hasHelperFailed?: boolean;
+  /** Why `rootFacts` is missing although the account may see them. */
+  readonly helperState?: 'working' | 'failed';
   readonly request?: BackgroundRequest;
   readonly rehearsal?: NodeFailureSimulationStatus;
 }

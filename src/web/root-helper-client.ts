@@ -8,6 +8,8 @@ import type { WebUiRootOnlyData, WebUiActionResult, WebUiActionRequest } from '.
 
 /** A change on this node shows at once. This limit is for a hold file that somebody has written on another node. */
 const maxFactsAgeMs = 60_000;
+/** An open page has its facts renewed in the background before they are this old. A visitor who comes later waits for new ones. */
+const maxShownFactsAgeMs = 75_000;
 /** Nothing tells the web server that a node is back, or that a start has stopped waiting. */
 const maxUncertainFactsAgeMs = 15_000;
 /**
@@ -15,6 +17,8 @@ const maxUncertainFactsAgeMs = 15_000;
  * catch a refusal, which the helper sends before it queries the cluster.
  */
 const quickAnswerTimeoutMs = 3000;
+/** A page has no verdict without the facts, so it waits longer for them: the helper gives a silent node five seconds. */
+const factsTimeoutMs = 8000;
 
 const backgroundTexts: Readonly<Record<BackgroundRequest['action'], { readonly busy: string; readonly notice: string }>> = {
   check: { busy: 'a check for updates is already running', notice: 'Checking for updates. This can take a few minutes' },
@@ -31,8 +35,8 @@ export interface RootHelperClient {
    * @param isUncertain - True if the data may change without a new version.
    */
   getFacts(ticket: string, from: string, version: string, isUncertain: boolean): Promise<WebUiRootOnlyData | undefined>;
-  /** Asks the root helper again, and waits briefly for its answer. */
-  rereadFacts(ticket: string, from: string, version: string): Promise<void>;
+  /** Makes the next `getFacts` wait for a new answer. One that is already on its way will do. */
+  dropFacts(): void;
   /**
    * Asks whether scheduled runs may need an approved plan. Returns false if the systemd timer is off or starts runs without an approval,
    * and true otherwise, including when the root helper gives no answer.
@@ -68,9 +72,9 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
 
   const expireFacts = (): void => (reading = undefined);
 
-  const waitBriefly = async <T>(pending: Promise<T>): Promise<T | undefined> => {
+  const waitBriefly = async <T>(pending: Promise<T>, timeoutMs = quickAnswerTimeoutMs): Promise<T | undefined> => {
     const answered = new AbortController();
-    const timeout = clock.sleep(quickAnswerTimeoutMs, answered.signal).then(() => undefined);
+    const timeout = clock.sleep(timeoutMs, answered.signal).then(() => undefined);
     return Promise.race([pending, timeout]).finally(() => answered.abort());
   };
 
@@ -79,12 +83,13 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
     const answered = sendAction({ ticket, from, wish: { wish: 'facts' } }).then((result) => {
       Object.assign(current, { wait: undefined, facts: 'facts' in result ? result.facts : undefined, hasFailed: !('facts' in result) });
     });
-    current.wait = waitBriefly(answered);
+    current.wait = waitBriefly(answered, factsTimeoutMs);
     return current;
   };
 
   const getFacts: RootHelperClient['getFacts'] = async (ticket, from, version, isUncertain) => {
-    if (reading?.version !== version || (reading.facts?.validUntilMs ?? Infinity) <= clock.now())
+    const isTooOld = reading !== undefined && reading.wait === undefined && clock.elapsed() - reading.askedMs >= maxShownFactsAgeMs;
+    if (reading?.version !== version || isTooOld || (reading.facts?.validUntilMs ?? Infinity) <= clock.now())
       reading = readFacts(ticket, from, version);
     const { askedMs, wait, facts } = reading;
     const maxAgeMs = isUncertain || facts === undefined || facts.hasSilentNode === true ? maxUncertainFactsAgeMs : maxFactsAgeMs;
@@ -141,10 +146,9 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       return rehearsal;
     },
     getFacts,
-    rereadFacts: async (ticket, from, version) => {
-      const current = reading?.version === version ? reading : undefined;
-      reading = current?.wait === undefined ? readFacts(ticket, from, version, current?.facts) : current;
-      await reading.wait;
+    dropFacts: () => {
+      if (reading?.wait === undefined) expireFacts();
+      else reading.facts = undefined;
     },
     mayNeedApproval: async (ticket, from, schedule) => {
       const result = await sendAction({ ticket, from, wish: { wish: 'approval-needed', ...omitUndefined({ schedule }) } });

@@ -20,7 +20,7 @@ import { createDashboardStatusRoute } from './status-api/status-route.ts';
 import { dashboardStatusPath } from './status-api/status-schema.ts';
 import { httpSecurityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest, type WebUiTextResponse } from './http-messages.ts';
 import { parsePackageSelection } from './package-selection.ts';
-import { parseWebUiAction, type WebUiAction, type WebUiActionResult } from './page-actions.ts';
+import { parseWebUiAction, type WebUiAction, type WebUiActionResult, type WebUiRootOnlyData } from './page-actions.ts';
 import {
   findUnfinishedDisplayedRun,
   isPlanNewerThanRun,
@@ -51,7 +51,7 @@ import {
 } from './views/inventory/inventory-summary.ts';
 import { getInventoryTableVersion, renderInventoryTable } from './views/inventory/inventory-table.ts';
 import { renderAccessDeniedPage, renderPageLayout } from './views/layout.ts';
-import { createDismissButtons, createMachineHoldButton } from './views/inventory/machine-buttons.ts';
+import { createDismissButtons, createMachineHoldButtons } from './views/inventory/machine-buttons.ts';
 import { renderMachineDetails } from './views/inventory/machine-details.ts';
 import { getMachineDetailsPath, getMachineTarget } from './views/inventory/machine-link.ts';
 import { findTargetPlanDigest, renderMachineRun } from './views/inventory/machine-run.ts';
@@ -68,6 +68,8 @@ import { readRunResource } from './run-pages.ts';
 import { readSiteProblems } from '../engine/records/record-store.ts';
 import type { SummarizedRow } from '../model/inventory/machine-summary.ts';
 import { omitOutdatedSummary } from './status-api/schedule-summary.ts';
+import { createCurrentDataLoader, type SummaryService } from './summary-renewal.ts';
+import { renderPlannedHold } from './views/holds.ts';
 
 export interface WebUiDependencies {
   readonly store: WebUiStore;
@@ -78,8 +80,8 @@ export interface WebUiDependencies {
   /** Sends an action to the root helper, which checks the permissions again and performs it. */
   readonly sendAction: RootHelperPorts['sendAction'];
   readonly isServiceActive: () => Promise<boolean>;
-  /** True while systemd has the summary of the schedules renewed, which it does after a change that no proxroll command has made. */
-  readonly isSummaryBeingSaved?: () => boolean;
+  /** It is missing where only proxroll's commands can change the summary's inputs, as in the demo. */
+  readonly summaryService?: SummaryService;
   /** A line of text that is shown at the top of every page. */
   readonly banner?: string;
   /** Overrides the address of the Proxmox VE API. Only tests set this. */
@@ -107,19 +109,18 @@ const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
 /** The live streams need this long a gap in the background work to get through their many small reads. */
 const backgroundPauseMs = 40;
-const maxSummaryWaitMs = 4000;
-const summaryPollIntervalMs = 50;
 
 const notFound = markup`<h1>Page not found</h1><p><a href="/">Back to the overview</a></p>`;
 
 export function createWebUiRequestHandler(dependencies: WebUiDependencies): (request: WebUiRequest) => Promise<WebUiResponse> {
-  const { store, clock, secret } = dependencies;
+  const { store, clock, secret, summaryService } = dependencies;
   const listResources = createCachingResourceLoader(clock, dependencies.sendAction);
   const getLogin = createCachingLoginVerifier(clock, (ticket, from) =>
     verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)),
   );
   const root = createRootHelperClient(dependencies);
-  const serveDashboardStatus = createDashboardStatusRoute(dependencies, loadSettledViewData);
+  const loadCurrentData = summaryService === undefined ? loadViewData : createCurrentDataLoader(summaryService, clock, loadViewData);
+  const serveDashboardStatus = createDashboardStatusRoute(dependencies, loadCurrentData);
   const readMachineHistory = createMachineHistoryReader(store, yieldToRequests);
   const serverStartedAtMs = clock.now();
   let latest: WebUiViewData | undefined;
@@ -156,13 +157,11 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (getClusterVisibility(account.permissions) === 'none')
       return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, account.name));
     if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, account);
-    if (isReload(request) && getClusterVisibility(account.permissions) === 'full')
-      await root.rereadFacts(ticket, request.from, getFactsVersion(await loadSettledViewData()));
-    const current = await loadSettledViewData();
     if (method === 'POST' && path === '/wish') {
-      const stored = await selectPlan(current.stored, findRequestedSchedule(request));
+      const stored = await selectPlan((await loadViewData()).stored, findRequestedSchedule(request));
       return handleAction(request, createViewer(account, stored), ticket);
     }
+    const current = await (getClusterVisibility(account.permissions) === 'full' ? loadAfterRootFacts(request, ticket) : loadCurrentData());
     const { data, inventory, viewer, views } = await (path === '/'
       ? openOverview(current, account, ticket, request.from)
       : openView(current, account, ticket, request.from, findRequestedSchedule(request)));
@@ -198,10 +197,10 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const planned = await readTargetPlan(findTargetPlanDigest(getMachineTarget(row), data));
     const history = await readMachineHistory(row, data.stored).then(knownValue, (error: unknown) => unknownValue(String(error)));
     const site = problems.known ? await cache('site-problems', '', () => readSiteProblems(store)) : undefined;
-    const buttons = [createMachineHoldButton(row, data), ...createDismissButtons(machine, site)];
+    const buttons = [...createMachineHoldButtons(row, data), ...createDismissButtons(machine, site)];
     return renderMachineDetails(machine, inventory, data, {
       pause: renderPauseAtMachine(row.title, data.stored.run?.state, !inventory.isRestricted),
-      actions: renderMachineRun(row, planned, data, viewer, buttons),
+      actions: markup`<div>${renderPlannedHold(row)}</div>${renderMachineRun(row, planned, data, viewer, buttons)}`,
       history: renderMachineHistory(row, history, data, viewer),
     });
   }
@@ -240,9 +239,9 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
         },
       };
     }
-    const isBeforeRun = shared.isServiceActive && findUnfinishedDisplayedRun(stored) === undefined;
-    const rootFacts = await root.getFacts(ticket, from, getFactsVersion(common), isBeforeRun);
-    const data = { ...shared, ...omitUndefined({ rootFacts, request, rehearsal }), hasHelperFailed: root.hasFailed };
+    const rootFacts = await getRootFacts(common, ticket, from);
+    const helperState = rootFacts !== undefined ? undefined : root.hasFailed ? 'failed' : 'working';
+    const data = { ...shared, ...omitUndefined({ rootFacts, helperState, request, rehearsal } as const) };
     return {
       data,
       inventory: getSharedInventory(data),
@@ -254,6 +253,19 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
         runs: renderRunList,
       },
     };
+  }
+
+  function getRootFacts(data: WebUiViewData, ticket: string, from: string): Promise<WebUiRootOnlyData | undefined> {
+    const isBeforeRun = data.isServiceActive && findUnfinishedDisplayedRun(data.stored) === undefined;
+    return root.getFacts(ticket, from, getFactsVersion(data), isBeforeRun);
+  }
+
+  /** The root helper stores the holds that it finds on the nodes, so the data is loaded again once it has answered. */
+  async function loadAfterRootFacts(request: WebUiRequest, ticket: string): Promise<WebUiViewData> {
+    const { lastFacts } = root;
+    const data = await loadCurrentData();
+    if (isReload(request)) root.dropFacts();
+    return (await getRootFacts(data, ticket, request.from)) === lastFacts ? data : loadCurrentData();
   }
 
   function selectPlan(stored: WebUiStoredData, schedule: string | undefined): WebUiStoredData | Promise<WebUiStoredData> {
@@ -286,7 +298,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       clock.elapsed() - cachedData.atMs < refreshIntervalMs / 2
     )
       return cachedData.data;
-    const data = loadViewData();
+    const data = loadCurrentData();
     cachedData = { atMs: clock.elapsed(), fingerprint, data };
     return data;
   }
@@ -304,12 +316,6 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       await clock.sleep(pollIntervalMs, disconnected);
       if (root.request !== request || root.lastFacts !== lastFacts || !isSameFingerprint(await getFingerprint(), fingerprint)) return;
     }
-  }
-
-  async function loadSettledViewData(): Promise<WebUiViewData> {
-    for (let waitedMs = 0; waitedMs < maxSummaryWaitMs && dependencies.isSummaryBeingSaved?.() === true; waitedMs += summaryPollIntervalMs)
-      await clock.sleep(summaryPollIntervalMs);
-    return loadViewData();
   }
 
   /** Reads whatever has changed. The reads take turns, so that each reuses the result of the one before. */

@@ -960,7 +960,7 @@ test('reports what runs left on the local node even when Proxmox VE does not res
     readEarlierRuns: () => Promise.resolve([]),
     flushListeners: () => Promise.resolve(),
     cancel: () => Promise.resolve('nothing' as const),
-    hasScheduleSummary: () => Promise.resolve(false),
+    readScheduleSummary: () => Promise.resolve(undefined),
   };
   for (const argv of ['status', 'changes', 'report', 'history', 'history show RUN', 'pause', 'cancel'])
     await runFakeCli(argv.split(' '), { environment: environment(actions) });

@@ -77,7 +77,7 @@ function remembering(actions: Partial<CliActions>, asked: string[]): CliActions 
       // The service always calls this before it exits.
       if (name === 'flushListeners') return () => Promise.resolve();
       if (name === 'checkReboots') return () => Promise.resolve(undefined);
-      if (name === 'hasScheduleSummary') return () => Promise.resolve(false);
+      if (name === 'readScheduleSummary') return () => Promise.resolve(undefined);
       if (name === 'isCancelled') return () => Promise.resolve(false);
       if (name === 'requestNextScheduleTurn') return () => Promise.resolve([]);
       // Without earlier runs there are no time estimates, which most tests do not need.

@@ -53,7 +53,7 @@ test('every unit is installed by the package', () => {
 
 test('a package upgrade does not start, stop or restart any unit that executes a run', () => {
   const calls = text('debian/rules').match(/^\tdh_installsystemd .*/gm) ?? [];
-  assert.equal(calls.length, 11);
+  assert.equal(calls.length, 12);
   // Only the timer of the daily check for updates is started. That check installs nothing.
   assert.deepEqual(
     calls.filter((call) => !call.endsWith(' --no-start --no-stop-on-upgrade')),

@@ -1,8 +1,11 @@
 /** Joins the real web server and its root helper to a simulated program, so that the terminal and the page act on one site. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import type { HttpClient } from '../../src/ports/http.ts';
 import type { WebUiRequest, WebUiResponse } from '../../src/web/http-messages.ts';
 import { createWebUiRequestHandler } from '../../src/web/routes.ts';
+import type { SummaryInputs } from '../../src/web/status-api/schedule-summary.ts';
 import type { DashboardStatus } from '../../src/web/status-api/status-schema.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
 import { administrator, answerApi, auditor, createTicket, tokenSecret, type Accounts } from './fake-proxmox-login.ts';
@@ -16,7 +19,9 @@ export class JoinedSite {
   isServiceActive = false;
   /** Only this moves the clock by which the web server ages its caches. */
   elapsedMs = 0;
-  #summary: 'due' | 'being-saved' | 'saved' = 'saved';
+  /** While this is set, no summary is saved, and each request for one takes a second. */
+  isSummaryStuck = false;
+  #isHelperSlow = false;
   /** Only one caller at a time may drive the simulated clock. */
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -39,7 +44,11 @@ export class JoinedSite {
     this.handleRequest = createWebUiRequestHandler({
       store: program.disk.open(),
       http,
-      clock: { now: () => program.clock.now(), elapsed: () => this.elapsedMs, sleep },
+      clock: {
+        now: () => program.clock.now(),
+        elapsed: () => this.elapsedMs,
+        sleep: (ms, signal) => (this.#isHelperSlow ? Promise.resolve() : sleep(ms, signal)),
+      },
       secret: 'secret',
       sendAction: ({ ticket, wish }) => {
         const [name, acl] = findAcl(ticket) ?? assert.fail(ticket);
@@ -48,18 +57,24 @@ export class JoinedSite {
         return answer;
       },
       isServiceActive: () => Promise.resolve(this.isServiceActive),
-      isSummaryBeingSaved: () => {
-        if (this.#summary === 'due') {
-          this.#summary = 'being-saved';
-          this.#queue = this.#queue.then(() => this.type('web summarize')).finally(() => (this.#summary = 'saved'));
-        }
-        return this.#summary !== 'saved';
-      },
+      summaryService: { readInputs: () => Promise.resolve(this.#readInputs()), renew: () => this.#renewSummary() },
     });
   }
 
   async waitForHelper(): Promise<void> {
     await this.#queue;
+  }
+
+  /** Keeps the root helper from answering until the returned function is called. The server stops waiting for it at once. */
+  delayHelper(): () => Promise<void> {
+    const released = new AbortController();
+    this.#isHelperSlow = true;
+    this.#queue = once(released.signal, 'abort');
+    return () => {
+      this.#isHelperSlow = false;
+      released.abort();
+      return this.waitForHelper();
+    };
   }
 
   cookie(name = 'anna@pam'): string {
@@ -76,11 +91,6 @@ export class JoinedSite {
 
   async reload(url: string): Promise<string> {
     return getPageText((await this.#send('GET', url, { cookie: `PVEAuthCookie=${this.cookie()}`, 'cache-control': 'max-age=0' })).body);
-  }
-
-  /** Does what systemd does after a change in `/etc/proxroll` or to the timer. The summary is saved only after the next request has come. */
-  startSummaryService(): void {
-    this.#summary = 'due';
   }
 
   async readApi(): Promise<DashboardStatus> {
@@ -104,8 +114,23 @@ export class JoinedSite {
   }
 
   async type(command: string): Promise<string> {
-    const { exit, out, err } = await this.program.calls(command.split(' '));
+    const versions = command === 'web summarize' ? Object.values(this.#readInputs()) : [];
+    const { exit, out, err } = await this.program.calls([...command.split(' '), ...versions]);
     return `${exit}: ${out}${err}`.replaceAll(/\s+/g, ' ');
+  }
+
+  /** Stands in for `share/watch-web-inputs`. */
+  #readInputs(): SummaryInputs {
+    const { config, nextStartMs, world } = this.program;
+    const { files, sickUnits } = world.node('pve1');
+    const others = [files.get('/etc/proxroll/maintenance'), files.get('/etc/proxroll/hold'), sickUnits.get('proxroll.timer'), nextStartMs];
+    const digest = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex');
+    return { config: digest(config), others: digest(others) };
+  }
+
+  #renewSummary(): Promise<unknown> {
+    if (this.isSummaryStuck) return Promise.resolve((this.elapsedMs += 1000));
+    return (this.#queue = this.#queue.then(() => this.type('web summarize')));
   }
 
   async #send(method: string, url: string, headers: Readonly<Record<string, string>>, body = '') {

@@ -61,7 +61,6 @@ test('a hold file that was written or removed by hand shows at the next request,
     await site.read('/');
     await site.program.clock.pass(1000);
     act();
-    site.startSummaryService();
   };
   await change(() => node.files.set('/etc/proxroll/maintenance', 'stocktaking\n'));
   assert.match(await site.read('/'), /The run of Mon 03:00 is on hold.*the cluster is on hold .*stocktaking/);
@@ -138,13 +137,13 @@ test('the rejection of an installed version ends the all-clear at once, and lift
   const site = await createServer();
   await site.nights.passNights();
   await site.type('updates --refresh');
+  await site.type('web summarize');
   await site.type('reject libexpat1 2.7.1-2+deb13u1');
-  assert.match(await site.read(wikiPage), /No current data It has not been inspected since a version that it has was rejected/);
-  assert.match((await site.readApi()).verdict, /no current data/);
-  await site.type('updates --refresh');
   assert.match(await site.read(wikiPage), /It uses a rejected version/);
+  assert.equal((await site.readApi()).verdict, '1 machine needs attention');
   await site.type('reject libexpat1 --lift');
-  assert.doesNotMatch(await site.read(wikiPage), /It uses a rejected version/);
+  assert.match(await site.read(wikiPage), /Overview Up to date /);
+  assert.equal((await site.readApi()).verdict, 'All 3 machines are up to date');
 });
 
 test('an invalid configuration ends the all-clear of every view at the next request', async () => {
@@ -152,11 +151,9 @@ test('an invalid configuration ends the all-clear of every view at the next requ
   assert.match(await site.read('/'), /^ No problems /);
   const valid = site.program.config;
   site.program.config = `${valid}\nrebot: never\n`;
-  site.startSummaryService();
   assert.match(await site.read('/'), /^ Action needed .* Some data is missing or out of date .* For the reason, run proxroll status/);
   assert.equal((await site.readApi()).needsAttention, true);
   site.program.config = valid;
-  site.startSummaryService();
   assert.match(await site.read('/'), /^ No problems /);
 });
 

@@ -22,6 +22,12 @@ test('asks again soon after the root helper has failed, and never returns the fa
   assert.equal(await read('2'), undefined);
 });
 
+test('waits for a root helper that gives a silent node five seconds', async () => {
+  const clock = new VirtualClock();
+  const root = createRootHelperClient({ clock, sendAction: () => clock.sleep(6000).then(() => ({ facts: { holds: [] } })) });
+  assert.deepEqual(await clock.drive(root.getFacts('T', '', '1', false)), { holds: [] });
+});
+
 test('shows a running check to a second user, and its result to both', async () => {
   const clock = new VirtualClock();
   const ends: ((answer: WebUiActionResult) => void)[] = [];

@@ -94,7 +94,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
   const left = (
     await captureAsOperator(
       cluster,
-      'find /var/lib/proxroll -group proxroll-page; systemctl is-active proxroll-page.socket proxroll-page-status.path | uniq',
+      'find /var/lib/proxroll -group proxroll-page; systemctl is-active proxroll-page.socket proxroll-page-watch.socket | uniq',
     )
   ).stdout.trim();
 

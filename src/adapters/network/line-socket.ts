@@ -1,5 +1,6 @@
 /** Sends one line to a Unix socket and reads one line in response, after any that report progress. */
 import { connect } from 'node:net';
+import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 
 /**
@@ -19,6 +20,31 @@ export async function requestOverUnixSocket(path: string, line: string, takeProg
   await new Promise<void>((resolve, reject) => socket.once('connect', resolve).once('error', reject));
   socket.write(`${line}\n`);
   return readFirstLine(socket, takeProgress);
+}
+
+/**
+ * Returns a function that sends a line and returns the answering line, over one connection that stays open between calls. Its result is
+ * `undefined` if the connection fails or the answer is late. The next call then connects again.
+ */
+export function createLineClient(path: string, timeoutMs: number): (line: string) => Promise<string | undefined> {
+  const open = () => {
+    const socket = connect(path).unref();
+    const waiting: ((answer: string | undefined) => void)[] = [];
+    socket.on('error', () => socket.destroy());
+    socket.once('close', () => waiting.splice(0).forEach((resolve) => resolve(undefined)));
+    createInterface({ input: socket })
+      .on('line', (answer) => waiting.shift()?.(answer))
+      .on('error', () => socket.destroy());
+    return { socket, waiting };
+  };
+  let connection: ReturnType<typeof open> | undefined;
+  return (line) => {
+    if (connection?.socket.writable !== true) connection = open();
+    const { socket, waiting } = connection;
+    const deadline = setTimeout(() => socket.destroy(), timeoutMs);
+    socket.write(`${line}\n`);
+    return new Promise<string | undefined>((resolve) => waiting.push(resolve)).finally(() => clearTimeout(deadline));
+  };
 }
 
 /** Reads a stream up to its first line break. If the stream ends early or the line is too long, the text read so far is returned. */

@@ -12,6 +12,7 @@ import {
   nodeHoldPath,
   parseHoldPeriods,
   summarizeActiveHold,
+  summarizePlannedHold,
   type HoldPath,
   type HoldRequest,
 } from '../../model/holds-and-freezes/holds-and-freezes.ts';
@@ -84,8 +85,10 @@ export function createHoldActions(
   }
 
   async function readHold(machine: HoldMachine): Promise<HoldReading> {
-    const hold = summarizeActiveHold(await runQuery(machine, holdFilesQuery(machine.paths)), clock.now());
-    return machine.vmid === undefined ? { node: machine.host.name, hold } : { vmid: machine.vmid, hold };
+    const files = await runQuery(machine, holdFilesQuery(machine.paths));
+    const hold = summarizeActiveHold(files, clock.now());
+    if (machine.vmid === undefined) return { node: machine.host.name, hold };
+    return { vmid: machine.vmid, hold, plannedHold: summarizePlannedHold(files, clock.now()) };
   }
 
   async function recordHolds(readings: readonly HoldReading[]): Promise<void> {

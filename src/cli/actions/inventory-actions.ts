@@ -27,6 +27,7 @@ import { hasWave } from '../../engine/journal/turn-waves.ts';
 import { expireCopiesBetweenRuns, expireCopiesIfDue } from '../../inventory/expire-copies.ts';
 import { updateExposureVerdicts } from '../../inventory/judge-exposure.ts';
 import { listStartedGuests } from '../../inventory/started-guests.ts';
+import { updateEnrolment } from '../../inventory/enrolment.ts';
 import { tryRead } from '../../stages/pve/discovery/try-read.ts';
 import { isRecent } from '../../model/inventory/status.ts';
 import { deleteSaves } from '../../inventory/saves/delete-saves.ts';
@@ -35,7 +36,7 @@ import { reviewSaves } from '../../inventory/saves/review-saves.ts';
 import { upgradeEarlierBackups } from '../../upgrade/earlier-backups.ts';
 import { listDiscoveredMachines, listMeanings } from '../../engine/targets/machine-names.ts';
 import { listPlannedMachines } from '../../model/plan/plan.ts';
-import { endExpiredDismissals, releaseExpiredHolds } from '../../model/inventory/expiry.ts';
+import { endExpiredDismissals, applyHoldDates } from '../../model/inventory/expiry.ts';
 
 /** After a boot, the refresh that was missed has this long to catch up. */
 const bootGraceMs = 2 * 3_600_000;
@@ -56,6 +57,7 @@ export function createInventoryActions(
   | 'readOpenProblems'
   | 'reviewReceivers'
   | 'refreshInventory'
+  | 'updateEnrolment'
   | 'acceptMachine'
   | 'expireCopies'
   | 'watchExposure'
@@ -124,7 +126,7 @@ export function createInventoryActions(
   return {
     readInventory: async () => {
       const stored = await readInventory(store);
-      return stored.known ? { ...stored, value: releaseExpiredHolds(stored.value, clock.now()) } : stored;
+      return stored.known ? { ...stored, value: applyHoldDates(stored.value, clock.now()) } : stored;
     },
     readMachineRecords: () => readMachineRecords(store),
     omitDeletedCopies: (records) => omitDeletedCopies(records, runtime),
@@ -140,6 +142,10 @@ export function createInventoryActions(
       await reviewReceivers();
       if ((clock.uptime?.()?.uptimeMs ?? Infinity) < bootGraceMs || (await isServiceActive())) return;
       await ignoreDiskFullError(inspectStartedGuests()).finally(() => reportExposure());
+    },
+    updateEnrolment: async () => {
+      // A cluster that cannot be read is left to the daily refresh, which reports that.
+      if (!(await isServiceActive())) await tryRead(() => updateEnrolment(runtime));
     },
     refreshInventory: async (name) => {
       if (await isServiceActive()) {

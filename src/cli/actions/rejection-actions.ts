@@ -7,6 +7,8 @@ import { findRejection, listRejectionsFor } from '../../model/rejected-versions/
 import { readPatchHistory } from '../../stages/os-patching/inspection/withhold-updates.ts';
 import { surveyPackageVersions } from '../../inventory/package-versions.ts';
 import { listInventoryTargets } from '../../inventory/targets.ts';
+import { inspectAndSaveInventory } from '../../inventory/run-listener.ts';
+import { tryRead } from '../../stages/pve/discovery/try-read.ts';
 import { updateStoredInventory } from '../../inventory/save.ts';
 import type { InventoryRow } from '../../model/inventory/inventory.ts';
 import { ignoreDiskFullError } from '../../ports/store.ts';
@@ -27,18 +29,22 @@ import { requireMachine } from '../options/machine-argument.ts';
 export function createRejectionActions(
   runtime: Runtime,
   caller: string | undefined,
+  isServiceActive: () => Promise<boolean>,
 ): Pick<CliActions, 'listRejections' | 'resolveRejectedMachine' | 'surveyVersions' | 'reject' | 'liftRejections' | 'findRemainingWait'> {
   const { shell, clock, store } = runtime.ports;
-  /** The machines on which the latest survey has found its version installed. */
-  let installedOn: readonly string[] = [];
-  /** The views take rejections from the inventory, and must not repeat a verdict that has just become wrong. */
-  const outdateRows = (isAffected: (row: InventoryRow) => boolean, readError: string) =>
-    ignoreDiskFullError(
-      updateStoredInventory(runtime.ports, (stored) => ({
-        ...stored,
-        rows: stored.rows.map((row) => (isAffected(row) ? outdateRow(row, readError) : row)),
-      })),
-    );
+  /** The machines on which the latest survey has found its version installed or offered. */
+  let foundOn: readonly string[] = [];
+  /**
+   * The views take rejections from the inventory, and must not repeat a verdict that has just become wrong. The machines have no current
+   * data until they have been inspected, which a run in progress does when it ends.
+   */
+  const inspectAgain = async (isAffected: (row: InventoryRow) => boolean, readError: string): Promise<void> => {
+    const titles = valueOrDefault(await readInventory(store), undefined)?.rows.flatMap((row) => (isAffected(row) ? row.title : [])) ?? [];
+    if (titles.length === 0) return;
+    const outdate = (row: InventoryRow): InventoryRow => (isAffected(row) ? outdateRow(row, readError) : row);
+    await ignoreDiskFullError(updateStoredInventory(runtime.ports, (stored) => ({ ...stored, rows: stored.rows.map(outdate) })));
+    if (!(await isServiceActive())) await tryRead(() => ignoreDiskFullError(inspectAndSaveInventory(runtime, titles)));
+  };
   return {
     listRejections: async () => {
       const list = await readRejections(shell);
@@ -73,23 +79,22 @@ export function createRejectionActions(
           'give --machine the name of one of those',
         );
       const survey = await surveyPackageVersions(runtime, targets, name);
-      const assessment = assessRejection(version, [], survey.machines);
-      // The pattern `*` only keeps a package on its installed version.
-      installedOn = assessment.kind === 'matched' && version !== '*' ? assessment.installedOn.map((one) => one.machine) : [];
+      foundOn = survey.machines.flatMap((one) => (assessRejection(version, [], [one]).kind === 'matched' ? one.machine : []));
       return survey;
     },
     reject: async (request) => {
       const rejection = { ...request, ...omitUndefined({ by: caller }), atMs: clock.now() };
       const [added] = await refuseOnListError(addRejections(shell, [rejection]));
-      if (added !== undefined && installedOn.length > 0)
-        await outdateRows(({ title }) => installedOn.includes(title), 'it has not been inspected since a version that it has was rejected');
+      if (added !== undefined)
+        await inspectAgain(({ title }) => foundOn.includes(title), 'it has not been inspected since one of its versions was rejected');
       return added;
     },
     liftRejections: async (isLifted) => {
       const lifted = await refuseOnListError(liftRejections(shell, isLifted));
       const isAffected = ({ vmid, name, reading }: InventoryRow) =>
-        reading?.rejectedVersions !== undefined && listRejectionsFor(String(vmid ?? name), lifted).length > 0;
-      if (lifted.length > 0) await outdateRows(isAffected, 'it has not been inspected since a rejection was lifted');
+        (reading?.rejectedVersions !== undefined || reading?.updates.some(({ withheld }) => withheld !== undefined) === true) &&
+        listRejectionsFor(String(vmid ?? name), lifted).length > 0;
+      await inspectAgain(isAffected, 'it has not been inspected since a rejection was lifted');
       return lifted;
     },
   };

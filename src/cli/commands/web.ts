@@ -55,7 +55,11 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
   web
     .command('summarize', { hidden: true })
     .description('save the state of the schedules for dashboards (used by proxroll-page-status.service)')
-    .action(() => renewWebUiSummary(session));
+    .argument('[config]', 'the version of the configuration file')
+    .argument('[others]', 'the version of the hold files and the timer')
+    .action((config?: string, others?: string) =>
+      renewWebUiSummary(session, config === undefined || others === undefined ? undefined : { config, others }),
+    );
   web
     .command('act', { hidden: true })
     .description('perform an action requested in the web UI (used by proxroll-page-act@.service)')

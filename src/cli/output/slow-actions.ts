@@ -17,6 +17,8 @@ const activityByAction = {
   fetchChangelogs: 'Reading the changelogs',
   refreshInventory: 'Inspecting the machines',
   surveyVersions: 'Looking for that package on the machines',
+  reject: 'Inspecting the affected machines',
+  liftRejections: 'Inspecting the affected machines',
   explainPatching: 'Inspecting the machine',
   guests: 'Inspecting the guests',
   surveySite: 'Inspecting Proxmox VE and its guests',

@@ -84,6 +84,7 @@ const rowSchema = z.object({
   enrolled: z.boolean(),
   exclusion: z.enum(['not-enrolled', 'excluded', 'unsupported']).exactOptional(),
   hold: z.object({ path: text, node: text.exactOptional(), untilMs: timeMs.exactOptional(), reason: text.exactOptional() }).exactOptional(),
+  plannedHold: z.object({ path: text, fromMs: timeMs, untilMs: timeMs.exactOptional(), reason: text.exactOptional() }).exactOptional(),
   isStopped: z.literal(true).exactOptional(),
   lastRunningAtMs: timeMs.exactOptional(),
   runningSinceMs: timeMs.exactOptional(),

@@ -144,6 +144,21 @@ export function summarizeActiveHold(
   return { path: file.path, ...(untilMs === Infinity ? {} : { untilMs }), ...(reason === '' ? {} : { reason }) };
 }
 
+export interface PlannedHold extends ActiveHold {
+  readonly fromMs: number;
+}
+
+/** Returns the next hold that begins later. */
+export function summarizePlannedHold(
+  files: readonly { readonly path: string; readonly text: string }[],
+  nowMs: number,
+): PlannedHold | undefined {
+  const periods = files.flatMap(({ path, text }) => parseHoldPeriods(text).map((period) => ({ ...period, path })));
+  const [next] = periods.filter(({ fromMs }) => fromMs > nowMs).sort((a, b) => a.fromMs - b.fromMs);
+  const hold = next && summarizeActiveHold([next], next.fromMs);
+  return hold && { ...hold, fromMs: next.fromMs };
+}
+
 /** Returns the first hold file that is in force, or else the first with a period that begins later. */
 export function findCurrentOrPlannedHold<File extends { readonly text: string }>(
   files: readonly File[],

@@ -41,7 +41,7 @@ export const supportFiles: readonly SupportFile[] = [
   { source: 'debian/needrestart/proxroll.conf', destination: '/etc/needrestart/conf.d/proxroll.conf', isConfiguration: true },
   { source: 'dist/manual.html', destination: '/usr/share/pve-docs/proxroll.html' },
   ...['after-service', 'arm-wake-timer', 'report-failure'].map(sharedScript),
-  ...['after-web-server', 'copy-web-certificate', 'grant-web-access'].map(sharedScript),
+  ...['after-web-server', 'copy-web-certificate', 'grant-web-access', 'watch-web-inputs'].map(sharedScript),
   ...['hooks/healthchecks', 'hooks/kubernetes-drain', 'hooks/wake-server'].map(sharedScript),
   ...[...shippedRecipes.keys()].map((name) => sharedScript(`update/${name}`)),
   ...['grafana/proxroll.json', 'prometheus/proxroll.rules.yml'].map(sharedFile),

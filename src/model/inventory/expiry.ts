@@ -1,12 +1,20 @@
-/** Ends the holds and dismissals whose date has passed, because the stored files only learn of that at the next refresh. */
+/** Begins and ends the holds, and ends the dismissals, whose date has passed, because the stored files only learn of that at the next refresh. */
 import type { MachineProblem } from '../records/open-problems.ts';
 import type { Inventory, InventoryRow } from './inventory.ts';
 
-export function releaseExpiredHolds(inventory: Inventory, nowMs: number): Inventory {
-  const isExpired = ({ hold }: InventoryRow): boolean => (hold?.untilMs ?? Infinity) <= nowMs;
-  return inventory.rows.some(isExpired)
-    ? { ...inventory, rows: inventory.rows.map((row) => (isExpired(row) ? releaseHold(row) : row)) }
-    : inventory;
+export function applyHoldDates(inventory: Inventory, nowMs: number): Inventory {
+  const rows = inventory.rows.map((row) => applyRowHoldDates(row, nowMs));
+  return rows.every((row, index) => row === inventory.rows[index]) ? inventory : { ...inventory, rows };
+}
+
+function applyRowHoldDates(row: InventoryRow, nowMs: number): InventoryRow {
+  if ((row.hold?.untilMs ?? Infinity) <= nowMs) return applyRowHoldDates(releaseHold(row), nowMs);
+  if (row.plannedHold === undefined || row.plannedHold.fromMs > nowMs) return row;
+  const {
+    plannedHold: { fromMs: _begun, ...hold },
+    ...rest
+  } = row;
+  return applyRowHoldDates({ hold, ...rest }, nowMs);
 }
 
 /** The hold was the reason for the skip. The next refresh finds any other. */

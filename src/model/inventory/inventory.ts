@@ -8,7 +8,7 @@ import type { QueryResult } from '../query-result.ts';
 import type { WithheldUpdate } from '../packages/package-set.ts';
 import type { RichText } from '../text/rich-text.ts';
 import type { GuestFingerprint } from '../records/guest-fingerprint.ts';
-import type { ActiveHold } from '../holds-and-freezes/holds-and-freezes.ts';
+import type { ActiveHold, PlannedHold } from '../holds-and-freezes/holds-and-freezes.ts';
 import type { MachineRef } from '../guests/guest-identities.ts';
 import { omitUndefined } from '../omit-undefined.ts';
 
@@ -73,6 +73,8 @@ export interface InventoryRow {
   readonly exclusion?: 'not-enrolled' | 'excluded' | 'unsupported';
   /** The hold file that keeps runs away. `node` is set if the file is on a node, whose guests it also holds. */
   readonly hold?: ActiveHold & { readonly node?: string };
+  /** The next hold that begins later, in the own file of a guest or of another machine. */
+  readonly plannedHold?: PlannedHold;
   /** True for a guest that is known to be stopped, paused or hibernated. */
   readonly isStopped?: true;
   /** When a refresh first found the guest running after a stop. It outlasts the next stop. */

@@ -22,6 +22,8 @@ export interface AttentionFacts {
   readonly problems: readonly MachineProblem[] | undefined;
   readonly timer: TimerOutlook | undefined;
   readonly hasOrphanedDrain: boolean;
+  /** True if the nodes were asked for their holds, and the answer is missing. */
+  readonly areHoldsUnknown?: boolean;
   /** True if the rows and problems are only those that an account may see. */
   readonly isRestricted?: boolean;
 }
@@ -34,10 +36,10 @@ export interface SiteAttention extends SiteVerdict {
 }
 
 export function decideAttention(facts: AttentionFacts, nowMs: number): SiteAttention {
-  const { runs, inventory, problems, timer, hasOrphanedDrain, isRestricted = false } = facts;
+  const { runs, inventory, problems, timer, hasOrphanedDrain, areHoldsUnknown = false, isRestricted = false } = facts;
   const assessed = inventory && assessInventory(inventory, nowMs, problems);
   const rows = assessed && summarizeRows(assessed.rows, timer, nowMs);
-  const verdict = judgeSite({ rows, problems, timer, guestListError: inventory?.guestListError, isRestricted }, nowMs);
+  const verdict = judgeSite({ rows, problems, timer, guestListError: inventory?.guestListError, areHoldsUnknown, isRestricted }, nowMs);
   const runStates = runs?.map(classifyRun) ?? ['stale'];
   const states: readonly SiteState[] = [
     ...runStates,
@@ -50,7 +52,7 @@ export function decideAttention(facts: AttentionFacts, nowMs: number): SiteAtten
   const state = siteStates.find((candidate) => states.includes(candidate)) ?? 'stale';
   return {
     ...verdict,
-    ...(state === 'stale' && verdict.level === 'unknown' ? {} : verdictsByState[state]),
+    ...(state === 'stale' && verdict.level === 'unknown' && !areHoldsUnknown ? {} : verdictsByState[state]),
     state,
     needsAttention: statesNeedingAttention.some((candidate) => candidate === state),
     assessment: assessed && rows && { ...assessed, rows },

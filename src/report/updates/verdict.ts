@@ -33,6 +33,7 @@ export interface SiteFacts {
   readonly problems: readonly MachineProblem[] | undefined;
   readonly timer: TimerOutlook | undefined;
   readonly guestListError?: string | undefined;
+  readonly areHoldsUnknown?: boolean;
   /** True if the rows are only those that an account may see. */
   readonly isRestricted?: boolean;
 }
@@ -93,6 +94,7 @@ function findGap(facts: SiteFacts): Judgement | undefined {
   const unknown = selectRows(facts, 'unknown').length;
   if (unknown > 0) return ['unknown', `${countMachines(facts, unknown, 'has', 'have')} no current data`];
   if (problems === undefined || guestListError !== undefined) return ['unknown', 'The update status is incomplete'];
+  if (facts.areHoldsUnknown === true) return ['unknown', 'The holds and schedules have not been read yet'];
   const isNothingChecked = selectRows(facts, 'unchecked').length === rows.length;
   return isNothingChecked ? ['unknown', `No machine${describeScope(facts)} is checked for updates`] : undefined;
 }

@@ -85,6 +85,7 @@ function redactRow(row: InventoryRow, permissions: AccountPermissions): Inventor
       drainedSinceMs,
       isStopped: row.isStopped,
       hold: row.hold && { path: '', ...omitUndefined({ untilMs: row.hold.untilMs, node: row.hold.node && '' }) },
+      plannedHold: row.plannedHold && { path: '', fromMs: row.plannedHold.fromMs, ...omitUndefined({ untilMs: row.plannedHold.untilMs }) },
       exclusion: row.exclusion,
       worsening: row.worsening && { kernel: '', suspects: [], findings: [], holdsKernel: row.worsening.holdsKernel },
       reading: reading && redactReading(reading),

@@ -1,7 +1,7 @@
 /**
  * Passes what only root can read to the status route, which never calls the root helper. While the web UI is on, each command that may
- * change these facts writes the file, and so does `proxroll-page-status.service`: after a change in `/etc/proxroll` or to the timer,
- * and every ten minutes.
+ * change these facts writes the file, and so does `proxroll-page-status.service`: every ten minutes, and when the web server finds
+ * that the summary's inputs have changed.
  */
 import { z } from 'zod';
 import { readJsonFile } from '../../engine/state-files/json-file.ts';
@@ -12,7 +12,14 @@ import { buildTimerOutlook, timerOutlookSchema, type ForecastSchedule } from '..
 const path = 'inventory/schedules.json';
 const maxAgeMs = 60 * 60_000;
 
+/** The versions of the configuration file, and of this node's hold files and timer, as `share/watch-web-inputs` prints them. */
+const inputsSchema = z.object({ config: z.string(), others: z.string() });
+
+export type SummaryInputs = Readonly<z.infer<typeof inputsSchema>>;
+
 const summarySchema = z.object({
+  /** They were read before anything else, so the summary is at least as new as these. */
+  inputs: inputsSchema.optional(),
   atMs: z.number(),
   /** When each schedule next starts or continues a run. */
   startsMs: z.array(z.number()),

@@ -1,6 +1,6 @@
 /**
  * Serves the status for dashboards, which is the only route that accepts a Proxmox VE API token. It has no access to the root helper, so a
- * token cannot reach it and a request starts no process.
+ * token cannot reach it.
  */
 import type { Clock } from '../../ports/clock.ts';
 import { createCachingLoginVerifier } from '../auth/login-cache.ts';

@@ -1,7 +1,9 @@
 /** Renders the holds on the cluster and its schedules, and the buttons that set and release them. */
+import type { InventoryRow } from '../../model/inventory/inventory.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
-import { markup, type SafeHtml } from '../../report/html/markup.ts';
+import { emptyHtml, markup, type SafeHtml } from '../../report/html/markup.ts';
+import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 import type { DisplayedHold } from '../page-actions.ts';
 import type { WebUiViewData } from '../page-data.ts';
 import { reasonAndEndFields, type Button } from './buttons.ts';
@@ -15,6 +17,17 @@ export function renderHolds(holds: readonly DisplayedHold[]): SafeHtml {
   return markup`${holds.map((hold) => markup`<small class="${hold.state === 'planned' ? '' : 'warn'}">${describeDisplayedHold(hold)}</small>`)}`;
 }
 
+export function renderPlannedHold({ plannedHold }: InventoryRow): SafeHtml {
+  if (plannedHold === undefined) return emptyHtml;
+  const { fromMs, untilMs, reason } = plannedHold;
+  const end = untilMs === undefined ? 'with no end' : `until ${formatWeekdayDateTime(untilMs)}`;
+  const text = `It will be on hold from ${formatWeekdayDateTime(fromMs)} ${end}${reason === undefined ? '' : ` (${reason})`}.`;
+  return markup`<p class="note neutral">${text}</p>`;
+}
+
+/** A release removes all planned holds, but only while none is in force. */
+export const cancelPlannedHoldsLabel = 'Cancel planned holds';
+
 /** Lists the holds in force that keep the timer from starting this schedule. */
 export function listStartHolds({ rootFacts }: WebUiViewData, schedule = defaultScheduleName): readonly DisplayedHold[] {
   return (rootFacts?.holds ?? []).filter((hold) => isInForce(hold) && hold.node === undefined && (hold.schedule ?? schedule) === schedule);
@@ -24,13 +37,14 @@ function isInForce({ state }: DisplayedHold): boolean {
   return state === 'active' || state === 'manual';
 }
 
-/** @param schedule - Without one, the button is for the whole cluster. */
-export function createHoldButton({ rootFacts }: WebUiViewData, schedule?: string): Button | undefined {
-  const current = rootFacts?.holds.find((hold) => isInForce(hold) && hold.node === undefined && hold.schedule === schedule);
+/** @param schedule - Without one, the buttons are for the whole cluster. */
+export function createHoldButtons({ rootFacts }: WebUiViewData, schedule?: string): readonly Button[] {
+  const holds = (rootFacts?.holds ?? []).filter((hold) => hold.node === undefined && hold.schedule === schedule);
+  const current = holds.find(isInForce);
   const fields = omitUndefined({ schedule });
-  if (current !== undefined) return current.state === 'manual' ? undefined : { action: 'unhold', label: 'Release the hold', fields };
-  if (rootFacts?.nextRunAtMs === undefined) return undefined;
-  return {
+  if (current !== undefined) return current.state === 'manual' ? [] : [{ action: 'unhold', label: 'Release the hold', fields }];
+  const cancel: Button = { action: 'unhold', label: cancelPlannedHoldsLabel, fields };
+  const hold: Button = {
     action: 'hold',
     label: schedule === undefined ? 'Hold scheduled runs' : 'Hold',
     fields,
@@ -41,4 +55,5 @@ export function createHoldButton({ rootFacts }: WebUiViewData, schedule?: string
       inputs: reasonAndEndFields,
     },
   };
+  return [...(rootFacts?.nextRunAtMs === undefined ? [] : [hold]), ...(holds.some(({ state }) => state === 'planned') ? [cancel] : [])];
 }

@@ -13,7 +13,7 @@ import { groupBlockingFindings, groupWarnings } from './plan/plan.ts';
 import { isCheckRunning, isRunStarting } from './start-notices.ts';
 import { findNextSchedule } from '../schedule-facts.ts';
 import { formatScheduledStart } from '../../report/terminal/time-format.ts';
-import { createHoldButton, renderHolds } from './holds.ts';
+import { createHoldButtons, renderHolds } from './holds.ts';
 
 const maxListedHolds = 4;
 
@@ -24,7 +24,7 @@ export function renderNextRunCard(data: WebUiViewData, viewer: WebUiUser): SafeH
     <div>${renderHolds(holds.slice(0, maxListedHolds))}${
       holds.length > maxListedHolds ? markup`<small>And ${holds.length - maxListedHolds} more holds.</small>` : emptyHtml
     }</div>
-    <div>${renderButtons(viewer, ...chooseNextRunButtons(data).others, createHoldButton(data))}</div>
+    <div>${renderButtons(viewer, ...chooseNextRunButtons(data).others, ...createHoldButtons(data))}</div>
     ${renderLastRunLine(data)}</div>`;
 }
 
@@ -68,8 +68,8 @@ function createPlanButton(data: WebUiViewData): Button | undefined {
 }
 
 function renderSchedule(data: WebUiViewData): SafeHtml {
-  const { rootFacts, hasHelperFailed, stored, nowMs } = data;
-  if (hasHelperFailed === true)
+  const { rootFacts, helperState, stored, nowMs } = data;
+  if (helperState === 'failed')
     return markup`<p class="when">Unknown</p><small>The schedule cannot be read, and this page keeps trying. For the reason, run <code>proxroll status</code></small>`;
   if (rootFacts === undefined) return markup`<p class="when soft">Loading&hellip;</p>`;
   const { isNextRunOnHold, schedules } = rootFacts;

@@ -11,7 +11,7 @@ import { formatAge, renderBadge } from './components.ts';
 import { renderAdvice } from '../../report/html/advice.ts';
 import { formatNextRunNote } from '../../report/status/schedules.ts';
 import { renderButtons, type WebUiUser } from './buttons.ts';
-import { createHoldButton, renderHolds } from './holds.ts';
+import { createHoldButtons, renderHolds } from './holds.ts';
 
 export function renderScheduleList(data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const schedules = data.rootFacts?.schedules;
@@ -33,7 +33,7 @@ function renderSchedule(schedule: ScheduleFacts, data: WebUiViewData, viewer: We
       ({ kind, text, advice }) =>
         markup`<p class="${kind === 'left out' ? 'soft' : 'note warn'}"><b>${toSentenceCase(kind)}:</b> ${renderAdvice(text)}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
     )}<div>${renderHolds((rootFacts?.holds ?? []).filter((hold) => hold.schedule === name))}</div>
-    <div>${viewer.findMissing('hold').length > 0 ? emptyHtml : renderButtons(viewer, createHoldButton(data, name))}</div></li>`;
+    <div>${viewer.findMissing('hold').length > 0 ? emptyHtml : renderButtons(viewer, ...createHoldButtons(data, name))}</div></li>`;
 }
 
 function renderLastRun({ lastRun, lastSuccessAtMs }: ScheduleFacts, nowMs: number): SafeHtml {

@@ -21,7 +21,7 @@ import { fuseMountsQuery } from '../clients/container-mounts.ts';
 import { countPendingUpdates } from '../package-managers/count-only.ts';
 import { findDriverForSystem } from '../package-managers/index.ts';
 import { completeRestartRiskFacts, selectRestartRiskQueries } from '../../../clients/linux/restart-risks.ts';
-import { summarizeActiveHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
+import { summarizeActiveHold, summarizePlannedHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
 
 /** @throws ShellError if the machine cannot be reached. */
 export async function inspectCommandOnlyMachine(
@@ -61,11 +61,13 @@ export async function inspectCommandOnlyMachine(
   const facts = combineQueryResults({ ...required, rebootRequiredBy: await readRebootRequests(hostShell) });
   if (!facts.known) return skip({ blocker: 'unreadable', why: stripHostPrefix(facts.why, host) });
   const held = findHoldSkipReason(facts.value.hold, nowMs);
-  if (held !== undefined) return { kind: 'skipped', system, reason: held, hold: summarizeActiveHold(facts.value.hold, nowMs) };
+  const planned = omitUndefined({ plannedHold: summarizePlannedHold(facts.value.hold, nowMs) });
+  if (held !== undefined) return { kind: 'skipped', system, reason: held, hold: summarizeActiveHold(facts.value.hold, nowMs), ...planned };
   const { rebootRequiredBy } = facts.value;
   const restart = knownValue(listDueRestartReasons({ rebootRequiredBy, changed: [], kernels: [] }, machine.guest?.kind));
   return {
     kind: 'patchable',
+    ...planned,
     system,
     tool: findDriverForSystem(system)?.name ?? 'other',
     commandOnly: omitUndefined({ countedUpdates: await countPendingUpdates(system, hostShell) }),

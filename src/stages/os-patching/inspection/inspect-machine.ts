@@ -90,7 +90,7 @@ import type { RunConfig } from '../../../config/run-config.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { completeRestartRiskFacts, selectRestartRiskQueries } from '../../../clients/linux/restart-risks.ts';
 import { updateGuestAtRisk } from '../../../engine/state-files/guests-at-risk.ts';
-import { summarizeActiveHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
+import { summarizeActiveHold, summarizePlannedHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
 import { withReusedAptAnswers } from '../../../clients/apt/reused-answers.ts';
 import { runOrReturnSkipReason } from '../../../engine/errors/failures.ts';
 import { readOldCode } from '../restart-need/old-code.ts';
@@ -251,6 +251,7 @@ async function inspectReachableMachine(
   const observed: ObservedUpdates = { available, restart, ...(awaitsNextRestart ? { awaitsNextRestart } : {}) };
   const reason =
     fullDisk ?? findSkipReason({ ...facts.value, offered, audit: isBusy ? '' : facts.value.audit, nowMs: ports.clock.now() }, config);
+  const plannedHold = summarizePlannedHold(facts.value.hold, ports.clock.now());
   if (reason !== undefined)
     return {
       kind: 'skipped',
@@ -259,6 +260,7 @@ async function inspectReachableMachine(
       ...omitUndefined({
         due: summarizePendingUpdates({ pending, restart }),
         hold: summarizeActiveHold(facts.value.hold, ports.clock.now()),
+        plannedHold,
       }),
       observed,
     };
@@ -272,7 +274,7 @@ async function inspectReachableMachine(
     observed,
     fuseMounts,
     riskFacts,
-    ...omitUndefined({ reclaimable: shortage?.reclaimable }),
+    ...omitUndefined({ reclaimable: shortage?.reclaimable, plannedHold }),
     kernels,
     loadedDrivers,
     // Systems without dpkg have no such scripts. If a request goes unnoticed, the restart is merely not announced.

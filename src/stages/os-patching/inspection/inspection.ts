@@ -1,6 +1,11 @@
 /** The result of inspecting a guest or another machine, and the parts that every kind of inspection shares. */
 import type { OsRelease, ListeningPort } from '../../../clients/linux/os-facts.ts';
-import { findActiveHold, formatHoldSummary, type ActiveHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
+import {
+  findActiveHold,
+  formatHoldSummary,
+  type ActiveHold,
+  type PlannedHold,
+} from '../../../model/holds-and-freezes/holds-and-freezes.ts';
 import type { HoldFileContents } from '../../../model/cluster/node.ts';
 import type { MachinePatchStatus } from '../../../model/metrics.ts';
 import { countSecurityUpdates, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -45,6 +50,7 @@ export type MachineInspection =
       readonly isUnattended: boolean;
       /** It is missing with `upgrade: command`. */
       readonly observed?: ObservedUpdates;
+      readonly plannedHold?: PlannedHold;
     }
   /** The machine is skipped. `system` is set if the machine was reachable, and `due` is set if its pending updates could be counted. */
   | {
@@ -53,6 +59,7 @@ export type MachineInspection =
       readonly reason: SkipReason;
       readonly due?: PendingUpdateSummary;
       readonly hold?: ActiveHold | undefined;
+      readonly plannedHold?: PlannedHold;
       readonly observed?: ObservedUpdates;
     };
 

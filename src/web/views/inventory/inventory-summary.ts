@@ -40,9 +40,9 @@ export type DisplayedInventory = QueryResult<AssessedInventory> & { readonly att
 
 /** Judging a thousand machines is slow, so the accounts that see all of them share the result until something that it rests on changes. */
 export function getSharedInventory(data: WebUiViewData): DisplayedInventory {
-  const { runs, timer, hasOrphanedDrain } = collectAttentionFacts(data);
+  const { runs, timer, hasOrphanedDrain, areHoldsUnknown } = collectAttentionFacts(data);
   const runStates = runs?.map((run) => [classifyRun(run), run.manualNode]);
-  const version = JSON.stringify([Math.floor(data.nowMs / 60_000), runStates, timer, hasOrphanedDrain]);
+  const version = JSON.stringify([Math.floor(data.nowMs / 60_000), runStates, timer, hasOrphanedDrain, areHoldsUnknown]);
   return data.stored.inventoryCache('inventory', version, () => toDisplayedInventory(data));
 }
 
@@ -63,7 +63,7 @@ export function toDisplayedInventory(data: WebUiViewData, restrictedTo?: WebAcco
     const states = [
       inventory.refreshedAtMs,
       areRunsSuspended,
-      assessment.rows.map(({ row, status, summary }) => [row.hold, status, summary]),
+      assessment.rows.map(({ row, status, summary }) => [row.hold, row.schedules, status, summary]),
     ];
     const version = createHash('sha256').update(JSON.stringify(states)).digest('hex').slice(0, 16);
     return { ...inventory, ...assessment, version, totals, isRestricted: restrictedTo !== undefined, areRunsSuspended };

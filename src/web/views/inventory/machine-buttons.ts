@@ -5,6 +5,7 @@ import { isLeftAlone, needsAttention, type SummarizedRow } from '../../../model/
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { WebUiViewData } from '../../page-data.ts';
 import { reasonAndEndFields, type Button } from '../buttons.ts';
+import { cancelPlannedHoldsLabel } from '../holds.ts';
 import { getMachineTarget } from './machine-link.ts';
 
 export function createDismissButtons({ row, summary, problems = [] }: SummarizedRow, site: SiteProblems | undefined): readonly Button[] {
@@ -41,13 +42,13 @@ export function createDismissButtons({ row, summary, problems = [] }: Summarized
 }
 
 /** A hold is a file on the machine, which proxroll can write only on nodes and running guests. A node's hold is released on its own page. */
-export function createMachineHoldButton(row: InventoryRow, { rootFacts }: WebUiViewData): Button | undefined {
-  if (row.kind === 'machine' || isLeftAlone(row) || (row.kind === 'guest' && row.hold?.node !== undefined)) return undefined;
+export function createMachineHoldButtons(row: InventoryRow, { rootFacts }: WebUiViewData): readonly Button[] {
+  if (row.kind === 'machine' || isLeftAlone(row) || (row.kind === 'guest' && row.hold?.node !== undefined)) return [];
   const fields = { target: getMachineTarget(row) };
-  const isManual = row.kind === 'node' && rootFacts?.holds.some(({ node, state }) => node === row.name && state === 'manual') === true;
-  if (isManual) return undefined;
-  if (row.hold !== undefined) return { action: 'unhold-machine', label: 'Release the hold', fields };
-  return {
+  const states = (rootFacts?.holds ?? []).flatMap(({ node, state }) => (row.kind === 'node' && node === row.name ? state : []));
+  if (states.includes('manual')) return [];
+  if (row.hold !== undefined) return [{ action: 'unhold-machine', label: 'Release the hold', fields }];
+  const hold: Button = {
     action: 'hold-machine',
     label: 'Hold',
     fields,
@@ -58,4 +59,6 @@ export function createMachineHoldButton(row: InventoryRow, { rootFacts }: WebUiV
       inputs: reasonAndEndFields,
     },
   };
+  const isPlanned = row.plannedHold !== undefined || states.includes('planned');
+  return isPlanned ? [hold, { action: 'unhold-machine', label: cancelPlannedHoldsLabel, fields }] : [hold];
 }
