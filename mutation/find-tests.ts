@@ -12,8 +12,8 @@ export function readFileTexts(): FileTexts {
 }
 
 /**
- * Returns the test files that import the source or have its name. A source without any is tested through the files that import it, and
- * so gets theirs.
+ * Returns the test files that import the source or have its name. A source without any gets those of its folder, and those of the
+ * nearest files that use it.
  */
 export function findTestFiles(source: string, texts: FileTexts): readonly string[] {
   const listImporters = (target: string): readonly string[] =>
@@ -24,9 +24,20 @@ export function findTestFiles(source: string, texts: FileTexts): readonly string
     const own = namesakes.includes(`test/${name}`) ? [`test/${name}`] : namesakes;
     return [...own, ...listImporters(target).filter((path) => path.startsWith('test/'))];
   };
-  const users = listImporters(source).filter((path) => path.startsWith('src/'));
-  const direct = listTests(source);
-  return [...new Set(direct.length > 0 ? direct : users.flatMap(listTests))].filter((path) => canRunAlone(texts.get(path) ?? '')).sort();
+  const listRunnable = (paths: readonly string[]) => paths.filter((path) => canRunAlone(texts.get(path) ?? ''));
+  const direct = listRunnable(listTests(source));
+  if (direct.length > 0) return [...new Set(direct)].sort();
+  // A set is iterated up to its latest member, so the nearest users come first.
+  const users = new Set([source]);
+  let ofUser: readonly string[] = [];
+  for (const user of users) {
+    const importers = listImporters(user).filter((path) => path.startsWith('src/'));
+    ofUser = listRunnable(importers.flatMap(listTests));
+    if (ofUser.length > 0) break;
+    for (const importer of importers) users.add(importer);
+  }
+  const folder = dirname(source).replace(/^src/, 'test');
+  return [...new Set([...ofUser, ...listRunnable([...texts.keys()].filter((path) => dirname(path) === folder))])].sort();
 }
 
 /** An import of types runs nothing. */

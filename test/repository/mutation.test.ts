@@ -55,12 +55,13 @@ test('excludes wording in the engine, but not in the gates or in a client', () =
   assert.deepEqual(names.map(excludesWording), [true, true, true, false, false]);
 });
 
-test('finds the tests of a file by name and by import, or else those of the files that use it', () => {
+test('finds the tests of a file by name and by import, or else those of its folder and its users', () => {
   const load = (names: string, path: string): string => `import ${names} from '${path}';\n`;
   const runner = load('{ test }', 'node:test');
   const texts = new Map([
     ['src/a/gate.ts', `${load('{ part }', './part.ts')}${load('{ rule }', './rule.ts')}`],
-    ['src/a/part.ts', ''],
+    ['src/a/part.ts', load('{ detail }', '../b/detail.ts')],
+    ['src/b/detail.ts', ''],
     ['src/a/rule.ts', ''],
     ['test/a/gate.test.ts', runner],
     ['test/b/gate.test.ts', runner],
@@ -71,8 +72,8 @@ test('finds the tests of a file by name and by import, or else those of the file
   ]);
   const ofGate = ['test/a/gate.test.ts', 'test/table.test.ts'];
   assert.deepEqual(
-    ['gate', 'part', 'rule'].map((name) => findTestFiles(`src/a/${name}.ts`, texts)),
-    [ofGate, ofGate, ['test/b/rule.test.ts']],
+    ['a/gate', 'a/part', 'a/rule', 'b/detail'].map((name) => findTestFiles(`src/${name}.ts`, texts)),
+    [ofGate, ofGate, ['test/b/rule.test.ts'], ['test/a/gate.test.ts', 'test/b/gate.test.ts', 'test/b/rule.test.ts', 'test/table.test.ts']],
   );
 });
 
