@@ -36,6 +36,7 @@ for (const [seed, fault, situation] of [
   [27, 'service fails after the reboot', 'a canary must move to a node with an older QEMU'],
   [43, 'repository is broken', 'a repository cannot be reached'],
   [47, 'node boots its old kernel', 'a trial boot ends on the old kernel'],
+  [49, 'guest is locked during the drain', 'a guest is locked, and the quorum is lost later'],
   [93, 'storage server or router is stopped', 'a storage server stops during the reboot'],
 ] as const)
   test(`the first advice ends the pause if ${situation}`, async () => {

@@ -124,7 +124,9 @@ function listViolations(attempts: readonly AdviceAttempt[], unanswered: readonly
     const { problem, failures } = attempt;
     const next = attempts[index + 1]?.problem ?? unanswered[0];
     if (problem.kind !== 'pause') return [];
-    if (failures.length > 0) return [`the advice cannot be followed: ${describeAttempt(attempt)}`];
+    // While proxroll's own node reboots, the operator repeats the last advice, which needs a quorum and has already been followed.
+    const isRepeated = attempts.slice(0, index).some((earlier) => earlier.problem === problem && earlier.failures.length === 0);
+    if (failures.length > 0 && !isRepeated) return [`the advice cannot be followed: ${describeAttempt(attempt)}`];
     // The same object means that proxroll has not run again, because its node is still down.
     if (next === undefined || (next === problem && index < attempts.length - 1)) return [];
     if (next.kind === 'pause' && next.step === problem.step && next.headline === problem.headline)
