@@ -166,7 +166,8 @@ export function describeReminders(alerts: readonly Alert[], nowMs: number): read
       members: [],
     }),
   );
-  return [...describeWithAge(due, nowMs), ...named, ...describeOpenAlerts(others, nowMs)];
+  const down = named.filter(({ level }) => level === 'important');
+  return [...down, ...describeWithAge(due, nowMs), ...named.filter((one) => !down.includes(one)), ...describeOpenAlerts(others, nowMs)];
 }
 
 /** The subject says how old its problem is, so that a reminder does not read like a new failure. */
