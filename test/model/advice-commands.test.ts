@@ -46,7 +46,7 @@ const commandWords = toSet(
   'mgr migrate mon nginx node nodejs noout notify on oom osd out page pause pin ping plan policy pool proxlb proxpatch pvescheduler pvestatd',
   'qdevice reboot refresh rehearse reinstall reject release remove report restart restore resume revert rollback root run sed service set setup show',
   'sid sleep start started stat status stop sudoers suggest summary task tcp test tracking tree trust undrain unhold unifi uninstall unlock',
-  'unmask unpin unset update updatecerts updates upgrade volume web',
+  'unmask unmount unpin unset update updatecerts updates upgrade volume web',
 );
 
 test('no command in a message runs on into its sentence', () => {
