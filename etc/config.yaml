@@ -29,7 +29,7 @@
 # What differs for individual nodes, such as `pve2: {reboot: never}`. Nodes that are not listed are patched too.
 # `reboot`, `upgrade` (`full` or `security`), `reboot_by` and `ssh_port` override the top-level keys. With
 # `reboot: never`, a guest that cannot leave the node does not block the run: the node is patched in place, or
-# left out if its packages need a drain, and only `proxroll run --reboot-only pve2` reboots it. `unlock`
+# skipped if its packages need a drain, and only `proxroll run --reboot-only pve2` reboots it. `unlock`
 # (`manual` or `automatic`) allows reboots after which an encrypted disk needs its passphrase. `patch: false`:
 # the node is neither patched nor rebooted. It still counts for quorum, and may be switched off if the others
 # keep quorum during each reboot. `receive_guests: false`: it gets no guests of other nodes, but its own return.
@@ -70,8 +70,8 @@
 #  clean_up: kernels
 
 # How long a guest keeps the snapshot from before a verified update, in days, so that `proxroll rollback GUEST`
-# can take the update back. A guest keeps at most two. They go earlier if their pool runs short or they would
-# prevent a migration. `0` deletes the snapshot at once.
+# can undo the update. A guest keeps at most two. They go earlier if their pool runs short or they would prevent
+# a migration. `0` deletes the snapshot at once.
 # (whole number, 0 to 30)
 #keep_snapshot_days: 3
 
@@ -95,7 +95,7 @@
 
 #   The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither
 #   the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest
-#   must not have failed. It counts even if it leaves out disks, bind mounts or paths. With `any`, no backup is
+#   must not have failed. It counts even if it excludes disks, bind mounts or paths. With `any`, no backup is
 #   required, and `proxroll check` only lists guests that have none from the last 8 days.
 #   (text)
 #  newest: any
@@ -138,12 +138,12 @@
 # (a value in one of several formats)
 #alertmanager: none
 
-# Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify, Telegram or any
-# webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the
-# settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that
+# The notification targets, each under a name that you choose: email, Discord, ntfy, Gotify, Telegram or any
+# webhook. `proxroll notify test` sends a test notification to all of them. See `docs/notifications.md` for the
+# settings of each kind. By default root gets an email a day before the timer starts a run, before the node that
 # runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had
 # something to do; Proxmox VE forwards it to its own notification targets. A routine night sends nothing.
-# `receivers: {}` turns all messages off.
+# `receivers: {}` disables all notifications.
 # (mapping to a value in one of several formats)
 #receivers: {root: {kind: mail, severity: info, about: [planned, own-reboot, paused, drained, failed, blocked, result, not-back], to: [root]}}
 
