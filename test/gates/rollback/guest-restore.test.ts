@@ -55,7 +55,7 @@ const refusals: readonly (readonly [string, () => string, RegExp])[] = [
   ['a detached volume', () => decide(data('thin:vm-108-disk-1'), root), /mp0 has been detached/],
   ['a volume without a size', () => decide('rootfs: thin:vm-108-disk-0\n'), /does not have the size of its rootfs$/],
   ['the backup of another guest', () => decide(card('01'), card('02')), /other MAC addresses/],
-  ['excluded paths', () => decide(root, root, { excludedPaths: '/srv/cache' }), /leaves \/srv\/cache out .* would be lost$/],
+  ['excluded paths', () => decide(root, root, { excludedPaths: '/srv/cache' }), /excludes \/srv\/cache from .* would be lost$/],
   [
     'a volume that another guest mounts',
     () => decide(root, root, { sharers: [{ vmid: 9, title: 'ct 9', volume: 'thin:vm-108-disk-0' }] }),
