@@ -1,5 +1,5 @@
 /** Executes the steps of one machine's turn. */
-import { Mutex } from 'async-mutex';
+import type { Mutex } from 'async-mutex';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { EarlyGuestPatchMode } from '../planning/before-nodes.ts';
