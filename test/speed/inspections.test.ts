@@ -28,6 +28,15 @@ test('an idle night refreshes and solves once for each guest, eight at a time', 
   assert.deepEqual([apt.refreshed.length, apt.listSolved().length, apt.load.peak], [10, 10, 8]);
 });
 
+test('a night with a fix solves once for the plan and once after the upgrade', async () => {
+  const server = await installServer(buildContainers(1));
+  server.repositories.publishSecurityFix('libssl3t64', server.systems);
+  const apt = watchApt(server);
+  assert.equal((await server.liveNight()).exit, 0);
+  assert.equal(server.systems[0]?.apt.installed.get('libssl3t64'), '3.5.4-101');
+  assert.equal(apt.listSolved().length, 2);
+});
+
 test('the web UI’s check for updates refreshes and solves once for each guest', async () => {
   const server = await installServer(buildContainers(3));
   const apt = watchApt(server);

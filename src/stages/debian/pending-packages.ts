@@ -1,6 +1,7 @@
 /** Reads what a planned upgrade would install now, with the rejections that exist now. */
-import { readPackageState, readPinnedSimulation, type HostPackageState } from '../../clients/apt/package-state.ts';
-import { downgradeSimulationQuery, partialUpgradeSimulationQuery } from '../../clients/apt/simulation.ts';
+import { hasCachedPackageState, readPackageState, readPinnedSimulation, type HostPackageState } from '../../clients/apt/package-state.ts';
+import { withReusedAptAnswers } from '../../clients/apt/reused-answers.ts';
+import { downgradeSimulationQuery, partialUpgradeSimulationQuery, upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { readRejections } from '../../clients/proxmox/cluster/rejections.ts';
@@ -13,14 +14,15 @@ import { damagedRejectionsAdvice } from '../../model/rejected-versions/rejection
 import type { InstalledVersions } from '../../clients/apt/dpkg.ts';
 import { addUnavailableUpdates, hasApprovalPin } from '../../model/packages/approved-versions.ts';
 import { rich } from '../../model/text/rich-text.ts';
+import type { StateStore } from '../../ports/store.ts';
 
 /** @throws PauseError if the list of rejections is damaged. */
-export async function readPendingPackages(planned: PackageSet, shell: HostShell): Promise<QueryResult<PackageSet>> {
+export async function readPendingPackages(planned: PackageSet, shell: HostShell, store: StateStore): Promise<QueryResult<PackageSet>> {
   const { chosen } = planned;
   if (planned.isDowngrade === true) return (await runQueries(shell, { pending: downgradeSimulationQuery(chosen ?? []) })).pending;
   const [rejections, unpinned] = await Promise.all([
     readRejections(shell.shell),
-    chosen === undefined ? readPackageState(shell) : runQueries(shell, { pending: partialUpgradeSimulationQuery(chosen) }),
+    simulateWithoutPins(chosen, shell, store),
   ]);
   assertRejectionsIntact(rejections, shell.host.name);
   if (!rejections.known) return rejections;
@@ -38,6 +40,13 @@ export async function readPendingPackages(planned: PackageSet, shell: HostShell)
   });
   const { pending } = await runQueries(shell, { pending: partialUpgradeSimulationQuery(stillChosen, allPins) });
   return mapQueryResult(pending, (set) => copyWithholding(set, allowed.value));
+}
+
+/** The plan's answer still holds if none of apt's and dpkg's files has changed since. */
+function simulateWithoutPins(chosen: PackageSet['chosen'], shell: HostShell, store: StateStore): Promise<Pick<HostPackageState, 'pending'>> {
+  if (chosen === undefined && hasCachedPackageState(shell)) return readPackageState(shell);
+  const pending = chosen === undefined ? upgradeSimulationQuery : partialUpgradeSimulationQuery(chosen);
+  return runQueries(withReusedAptAnswers(shell.host, { shell: shell.shell, store }), { pending });
 }
 
 /** A planned package may also be missing because it is on hold or dpkg was interrupted. The upgrade reports and repairs those itself. */
@@ -82,12 +91,13 @@ export async function readWantedPackages(
   installed: InstalledVersions,
   rejections: RejectionList,
   shell: HostShell,
+  store: StateStore,
 ): Promise<QueryResult<PackageSet>> {
   if (!planned.changes.some((change) => isPackageChangePending(change, installed))) return knownValue(planned);
   assertRejectionsIntact(rejections, shell.host.name);
   if (!rejections.known) return rejections;
   if (updateWithheldVersions(planned, getRejectionScope(shell.host), rejections.value).length === 0) return knownValue(planned);
-  const now = await readPendingPackages(planned, shell);
+  const now = await readPendingPackages(planned, shell, store);
   // apt may be unable to simulate anything after an interruption, which the caller finds in dpkg's audit.
   return knownValue(now.known ? reviseWithheldUpgrade(planned, now.value, installed) : planned);
 }

@@ -291,7 +291,7 @@ async function readPreUpgradeState({ machine, set }: UpgradeTarget, context: Run
     readSystemdJobState(shell, upgradeUnitName(context.state().run)),
     checkDpkgRepairJob(machine, context),
     runQueries(shell, { bootId: bootIdQuery, audit: dpkgAuditQuery }),
-    readPendingPackages(set, shell),
+    readPendingPackages(set, shell, context.runtime.ports.store),
   ]);
   return { job, repair, ...facts, pending };
 }

@@ -72,7 +72,7 @@ export async function verifyUpgrade(
       machine,
       `another process that is working on ${listPackagesInDpkgAudit(audit.value).join(', ')}`,
     );
-  const wanted = await readWantedPackages(step.set, installed.value, rejections, shell);
+  const wanted = await readWantedPackages(step.set, installed.value, rejections, shell, context.runtime.ports.store);
   if (!wanted.known) return { yes: false, evidence: wanted.why };
   const set = wanted.value;
   const missing = set.changes.filter((change) => isPackageChangePending(change, installed.value));

@@ -14,6 +14,7 @@ import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { PartialStepResult, StepCrashRecoveryData } from '../../../model/run/event.ts';
 import type { UpgradeSolver } from './solver-withholding.ts';
 import type { RichText } from '../../../model/text/rich-text.ts';
+import type { StateStore } from '../../../ports/store.ts';
 
 export interface PackageManagerProperties {
   readonly name: PackageManagerName;
@@ -47,7 +48,7 @@ export interface PackageManagerDriver extends PackageManagerProperties {
    *
    * @throws PauseError if the list of rejections is damaged.
    */
-  readPending(planned: PackageSet, hostShell: HostShell): Promise<QueryResult<PackageSet>>;
+  readPending(planned: PackageSet, hostShell: HostShell, store: StateStore): Promise<QueryResult<PackageSet>>;
   /** Reads what an upgrade has installed when the run gives up on it. */
   readPartialUpgrade(machine: string, planned: PackageSet, context: RunContext): Promise<PartialStepResult | undefined>;
   readRestartFacts(hostShell: HostShell): Promise<PackageRestartFacts>;

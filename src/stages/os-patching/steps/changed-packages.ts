@@ -28,5 +28,5 @@ async function readPackagesToInstall(upgrade: MachineStep, planned: PackageSet, 
   if (driver === undefined) throw new Error(`step ${upgrade.id} is no package upgrade`);
   await refreshMachineConnectionTarget(upgrade, context);
   const shell = getHostShell(context, upgrade.machine);
-  return unwrapQueryResultOrThrow(await driver.readPending(planned, shell));
+  return unwrapQueryResultOrThrow(await driver.readPending(planned, shell, context.runtime.ports.store));
 }
