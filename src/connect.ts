@@ -38,7 +38,8 @@ import { patchRunStages } from './stages/index.ts';
 import type { RunListener } from './notifications/run-listener.ts';
 import { getNodeSettings } from './config/node-settings.ts';
 import { createAlarmLog } from './cli/actions/notifications/alarm-log.ts';
-import { createSandboxAwareShell } from './clients/linux/systemd/sandbox.ts';
+import { createSharedUnitRunner } from './adapters/shell/shared-units.ts';
+import { createSandboxAwareShell, unitShellArgv } from './clients/linux/systemd/sandbox.ts';
 
 interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
   readonly version: string;
@@ -67,7 +68,7 @@ export async function connect(
     redact: loaded.redact,
   });
   const random = createSystemRandom();
-  const direct = createLocalShell({ clock });
+  const direct = createLocalShell({ clock, tryFirst: createSharedUnitRunner(unitShellArgv, clock, random) });
   // systemd sets this variable in every unit. A command that is typed in a terminal has no sandbox.
   const local = process.env['INVOCATION_ID'] === undefined ? direct : createSandboxAwareShell(direct);
   const keyFiles = config.ssh_keys.length > 0 ? config.ssh_keys : clusterPrivateKeyFiles;

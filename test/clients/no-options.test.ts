@@ -192,6 +192,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   // This only wraps a command that was built elsewhere.
   wrapToRunOutsideSandbox: [],
   createSandboxAwareShell: [],
+  unwrapUnitCommand: [],
   worksInsideSandbox: [],
   storedBackupsQuery: [(word) => storedBackupsQuery(word, 'local'), (word) => storedBackupsQuery('pve1', word)],
   distUpgradeArgv: [(word) => apt.distUpgradeArgv('everything', [word]), (word) => apt.distUpgradeArgv('everything', undefined, [word])],

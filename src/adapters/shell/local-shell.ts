@@ -12,17 +12,31 @@ import { COMMAND_ENV, DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
 import { assertReadOnlyCommands, getFailureIfKilledBySigkill, buildOutputTooLargeResult, formatOutputLimitError } from './marked-output.ts';
 import { killProcessGroup, signalProcessGroup } from '../process/process-group.ts';
 
+export interface FinishedProcess {
+  readonly end: ProcessEnd;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Returns `undefined` if the command has to be started as a child process instead. */
+export type ProcessRunner = (command: ShellCommand) => Promise<FinishedProcess | undefined>;
+
+interface LocalShellOptions {
+  readonly clock: Clock;
+  readonly tryFirst?: ProcessRunner;
+}
+
 /**
  * Creates a shell that runs every command on this machine, whichever host is passed. A command that exceeds its output limit causes a
  * ShellError.
  */
-export function createLocalShell({ clock }: { readonly clock: Clock }): Shell {
+export function createLocalShell(options: LocalShellOptions): Shell {
   return {
-    run: (host, command) => runCommand(clock, host, command, 'fails'),
+    run: (host, command) => runCommand(options, host, command, 'fails'),
     async runAll(host, commands) {
       assertReadOnlyCommands(commands);
       const results: CommandResult[] = [];
-      for (const command of commands) results.push(await runCommand(clock, host, command, 'answers'));
+      for (const command of commands) results.push(await runCommand(options, host, command, 'answers'));
       return results;
     },
     disconnect: () => Promise.resolve(),
@@ -48,10 +62,16 @@ type ProcessEnd =
  * @param onKilled Decides what happens if the command is killed or prints too much output. With `fails`, an error is thrown. With
  * `answers`, a failed result is returned, so that the rest of a batch can still run.
  */
-async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKilled: 'fails' | 'answers'): Promise<CommandResult> {
+async function runCommand(
+  { clock, tryFirst }: LocalShellOptions,
+  host: Host,
+  command: ShellCommand,
+  onKilled: 'fails' | 'answers',
+): Promise<CommandResult> {
   const { argv, deadlineMs } = command;
   const started = clock.elapsed();
-  const { end, stdout, stderr } = await spawnAndCollect(command, clock).catch((error: NodeJS.ErrnoException) => {
+  const execute = async (): Promise<FinishedProcess> => (await tryFirst?.(command)) ?? spawnAndCollect(command, clock);
+  const { end, stdout, stderr } = await execute().catch((error: NodeJS.ErrnoException) => {
     // spawn throws some errors synchronously, for example if the arguments are too long.
     if (error.syscall === undefined) throw error;
     return { end: { kind: 'not-started', error } as const, stdout: '', stderr: '' };
@@ -88,7 +108,7 @@ async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKil
 async function spawnAndCollect(
   { argv: [program, ...args], stdin, deadlineMs, effect, maxOutputBytes: mostBytes = DEFAULT_MAX_OUTPUT_BYTES }: ShellCommand,
   clock: Clock,
-): Promise<{ readonly end: ProcessEnd; readonly stdout: string; readonly stderr: string }> {
+): Promise<FinishedProcess> {
   const chunks: Readonly<Record<'stdout' | 'stderr', Buffer[]>> = { stdout: [], stderr: [] };
   // The command runs in `/`, because it could not start if our own working directory had been deleted.
   const child = spawn(program, args, { cwd: '/', env: COMMAND_ENV, detached: true, stdio: 'pipe' });

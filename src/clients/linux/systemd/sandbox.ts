@@ -14,6 +14,7 @@ echo "proxroll-exit-code $?" >&2`;
 const graceS = 5;
 /** The helper of a FUSE mount must outlive the command that has activated its storage. The system log needs no line for each command. */
 const commandUnitProperties = ['KillMode=process', 'LogLevelMax=err'];
+const unitOptions = ['--pipe', '--wait', '--quiet', '--collect', '--description=proxroll'];
 /** The system bus is down, or the node is shutting down. */
 const notStartedPattern = /^Failed to (connect to [\w ]{0,20}bus|start transient service unit: Transaction )/m;
 
@@ -71,8 +72,22 @@ async function runInUnit(
  */
 export function wrapToRunOutsideSandbox(argv: Argv, timeoutS: number, properties: readonly string[] = []): Argv {
   const escaped = argv.map(escapeDollarSignsForSystemd);
-  const options = ['--pipe', '--wait', '--quiet', '--collect', '--description=proxroll', `--property=RuntimeMaxSec=${timeoutS}`];
-  return ['systemd-run', ...options, ...properties.map((property) => `--property=${property}`), '--', ...escaped];
+  return buildUnitArgv([`RuntimeMaxSec=${timeoutS}`, ...properties], escaped);
+}
+
+function buildUnitArgv(properties: readonly string[], argv: readonly string[]): Argv {
+  return ['systemd-run', ...unitOptions, ...properties.map((property) => `--property=${property}`), '--', ...argv];
+}
+
+/** Starts a shell outside the sandbox, which reads its commands from stdin. */
+export const unitShellArgv: Argv = buildUnitArgv(commandUnitProperties, ['sh']);
+
+/** Reverses `wrapToRunOutsideSandbox`, and returns `undefined` for any other command. */
+export function unwrapUnitCommand([program, ...args]: Argv): { readonly argv: readonly string[]; readonly timeoutS: number } | undefined {
+  if (program !== 'systemd-run' || unitOptions.some((option, at) => args[at] !== option)) return undefined;
+  const [, timeoutS] = /^--property=RuntimeMaxSec=(\d+)$/.exec(args[unitOptions.length] ?? '') ?? [];
+  const argv = args.slice(args.indexOf('--') + 1).map((word) => word.replaceAll('$$', () => '$'));
+  return timeoutS === undefined ? undefined : { argv, timeoutS: Number(timeoutS) };
 }
 
 /**
