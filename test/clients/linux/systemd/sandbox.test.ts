@@ -28,7 +28,7 @@ for (const [line, effect, isInside] of [
   ['sh -c script new-name', 'reads', false],
   ['sh -c script unit-end', 'reads', true],
   ['pvesh get /cluster/resources', 'reads', true],
-  ['apt-get -s dist-upgrade', 'reads', true],
+  ['apt-get -s dist-upgrade', 'reads', false],
   ['mkdir /etc/pve/priv/lock/proxroll', 'changes', true],
   ['systemd-run -- ls /tmp', 'changes', true],
 ] as const)

@@ -48,6 +48,7 @@ import {
   simulateUpgrade,
   type HostPackageState,
 } from '../../../../clients/apt/package-state.ts';
+import { withReusedAptAnswers } from '../../../../clients/apt/reused-answers.ts';
 import { unattendedUpgradesPackage, isUnattendedUpgradesActive } from '../../../../clients/apt/unattended-upgrades.ts';
 import { optionalQuery, runQueryList, runQueries, type Query, type QueryResults } from '../../../../clients/core/query.ts';
 import { isShutdownScheduledQuery } from '../../clients/scheduled-shutdown.ts';
@@ -135,7 +136,9 @@ async function observeFacts(
   brokenRepositories: readonly string[] | undefined,
 ): Promise<HostFacts> {
   // The apt simulation is by far the slowest query, so it starts first.
-  const simulated = hasCachedPackageState(target) ? undefined : simulateUpgrade(target);
+  const simulated = hasCachedPackageState(target)
+    ? undefined
+    : simulateUpgrade(withReusedAptAnswers(target.host, { shell: target.shell, store }));
   simulated?.catch(() => undefined);
   const offset = await observeClock(target, clock);
   const proxpatchFile = readLocalProxpatchFile(target);
