@@ -31,6 +31,14 @@ interface Subject extends Pick<AptSources, 'kind' | 'isBackupServer'> {
   readonly manager: PackageManagerName;
 }
 
+export const aptSourceQueries = {
+  os: osVersionQuery,
+  repositories: fetchedRepositoriesQuery,
+  configured: configuredRepositoriesQuery,
+  dates: releaseDatesQuery,
+  installed: installedPackagesQuery,
+};
+
 export async function readFixSources(hostShell: HostShell, subject: Subject, nowMs: number): Promise<FixSourceFacts> {
   const facts = await queryFixSources(hostShell, subject, nowMs);
   const read = facts.known ? facts.value : { missing: { why: `its repositories cannot be listed: ${facts.why}` } };
@@ -44,13 +52,7 @@ async function queryFixSources(
 ): Promise<QueryResult<FixSourceFacts>> {
   const os = osVersionQuery;
   if (manager === 'apt') {
-    const results = await runQueries(hostShell, {
-      os,
-      repositories: fetchedRepositoriesQuery,
-      configured: configuredRepositoriesQuery,
-      dates: releaseDatesQuery,
-      installed: installedPackagesQuery,
-    });
+    const results = await runQueries(hostShell, aptSourceQueries);
     return mapQueryResult(combineQueryResults(results), (read) => ({
       missing: findMissingAptSource({ ...read, ...machine }, name, nowMs),
     }));

@@ -52,12 +52,13 @@ export function readHiddenFixes(
   return manager === 'dnf' ? readDnfFixes(hostShell, available) : readApkFixes(hostShell, available);
 }
 
+export function buildAptFixQueries(isThorough: boolean) {
+  return { upgrades: optionalQuery(pastUpgradesQuery(isThorough)), pinned: optionalQuery(pinnedFixesQuery) };
+}
+
 /** The security repository is asked too, because minimal systems install no changelogs. */
 async function readAptFixes(hostShell: HostShell, available: PackageSet, isThorough: boolean): Promise<QueryResult<HiddenFixes>> {
-  const { upgrades, pinned } = await runQueries(hostShell, {
-    upgrades: optionalQuery(pastUpgradesQuery(isThorough)),
-    pinned: optionalQuery(pinnedFixesQuery),
-  });
+  const { upgrades, pinned } = await runQueries(hostShell, buildAptFixQueries(isThorough));
   if (!upgrades.known) return upgrades;
   if (!pinned.known) return pinned;
   const keptBack = await readKeptBackChanges(hostShell, available.keptBack);

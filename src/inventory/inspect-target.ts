@@ -6,6 +6,7 @@ import { getPackageListsFetchedAtMs, lastAptUpdateTimeQuery, packageListAgeQueri
 import { readPackageState, readPinnedSimulation } from '../clients/apt/package-state.ts';
 import type { HostShell } from '../clients/core/command.ts';
 import { optionalQuery, runQueries, tryQuery } from '../clients/core/query.ts';
+import { readAhead } from '../clients/core/read-ahead.ts';
 import { osVersionQuery } from '../clients/linux/support-dates.ts';
 import { backupServerPackage } from '../clients/proxmox/backup-server.ts';
 import type { Config } from '../config/schema.ts';
@@ -72,8 +73,8 @@ import type { RichText } from '../model/text/rich-text.ts';
 import { withRestartRisks } from '../stages/os-patching/restart-need/restart-risks.ts';
 import { findRestartObstacle } from '../model/restart-facts/restart-risks.ts';
 import { ociContainerSkipReason } from '../stages/os-patching/machine/command-only.ts';
-import { noHiddenFixes, readHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
-import { readFixSources, type FixSourceFacts } from './fix-sources.ts';
+import { buildAptFixQueries, noHiddenFixes, readHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
+import { aptSourceQueries, readFixSources, type FixSourceFacts } from './fix-sources.ts';
 import { recordFixes } from './record-fixes.ts';
 
 export interface InspectionContext {
@@ -201,12 +202,22 @@ async function inspectGuestOrMachine(
 ): Promise<InventoryRow> {
   const { runtime, cluster, fetchLists, fetchChangelogs, previous } = context;
   const { host } = target;
-  const hostShell = withReusedAptAnswers(host, runtime.ports);
   // The records may be older than the refresh, whose error the row shows anyway.
   const inspection = await inspectMachineOrSkip(target.machine, cluster, { ...context.history, records: [] }, runtime);
   const machine = withRestartRisks(target.machine, inspection, cluster, runtime.config, context.history);
   const { system, observed, plannedHold } = inspection;
   const driver = (system && findDriverForSystem(system)) ?? packageManagerDrivers.apt;
+  const aptQueries = { ...packageListAgeQueries, held: optionalQuery(heldPackagesQuery) };
+  const ahead = {
+    ...(done.hidden === undefined && buildAptFixQueries(fetchLists)),
+    ...aptSourceQueries,
+    updatedAtMs: aptQueries.updatedAtMs,
+    held: aptQueries.held,
+  };
+  const hostShell = await readAhead(
+    withReusedAptAnswers(host, runtime.ports),
+    driver.name === 'apt' && observed !== undefined ? Object.values(ahead) : [],
+  );
   const hidden =
     done.hidden ??
     (observed === undefined ? knownValue(noHiddenFixes) : await readHiddenFixes(hostShell, driver.name, observed.available, fetchLists));
@@ -240,8 +251,7 @@ async function inspectGuestOrMachine(
     return { ...row, ...countOnly, readError: skipReason?.why ?? 'cannot read its pending updates' };
   }
 
-  const apt =
-    driver.name === 'apt' ? await runQueries(hostShell, { ...packageListAgeQueries, held: optionalQuery(heldPackagesQuery) }) : undefined;
+  const apt = driver.name === 'apt' ? await runQueries(hostShell, aptQueries) : undefined;
   const rejected = driver.name === 'apt' ? await readRejectedVersions(hostShell, cluster) : knownValue(undefined);
   if (!rejected.known) return { ...row, readError: rejected.why };
   const { pinned } = valueOrDefault(hidden, noHiddenFixes);

@@ -51,5 +51,7 @@ export function limitConcurrentPerlTools(inner: Shell): Shell {
 
 /** Allows at most four concurrent commands in the guests of each node. */
 export function limitConcurrentGuestCommands(inner: Shell): Shell {
-  return withConcurrencyLimit(inner, 4, ({ through }) => through?.node.name);
+  return withConcurrencyLimit(inner, 4, ({ through }, commands) =>
+    commands.some(({ isIdle }) => isIdle) ? undefined : through?.node.name,
+  );
 }

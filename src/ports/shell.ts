@@ -37,6 +37,8 @@ export interface ShellCommand {
   readonly effect: 'reads' | 'changes';
   /** In a batch, such a command fails alone: if it times out or sudo refuses it, its result has a `failure`, and the others still run. */
   readonly isOptional?: true;
+  /** Such a command only waits, so it does not count towards the limit on concurrent commands in guests. */
+  readonly isIdle?: true;
 }
 
 /** The time that the required commands of a batch are sure to have if all optional ones time out. */

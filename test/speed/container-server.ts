@@ -20,6 +20,8 @@ export interface ContainerServer {
   readonly program: SimulatedProgram;
   readonly repositories: Repositories;
   readonly systems: readonly SimNode[];
+  /** The first command of each round trip to a guest. */
+  readonly entries: readonly string[];
   /** Types a command, and returns its result with the simulated time that it took. */
   type(line: string): Promise<ProcessResult & { readonly tookMs: number }>;
   /** Lets the timer start the next night's run, and returns when the service has ended. */
@@ -62,12 +64,15 @@ export async function installServer(guests: readonly GuestSpec[], options: Serve
   program.caller = 'root';
   const { clock, world } = program;
   await clock.pass(toInstantMs(4, '23:00') - clock.now());
+  const entries: string[] = [];
   const systemd = new SimSystemd(program, undefined, [
+    { before: ({ host, commands }) => void (host !== 'pve1' && entries.push(commands[0]?.argv.join(' ') ?? '')) },
     { before: ({ host, commands }) => void program.commands.push(...commands.map((command) => ({ host, command }))) },
   ]);
   let areTimersEnabled = false;
   return {
     program,
+    entries,
     repositories: new Repositories(world),
     systems: guests.flatMap((_, index) => world.guest(100 + index).inside ?? []),
     type: async (line) => {

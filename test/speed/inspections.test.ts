@@ -86,3 +86,11 @@ test('a slow command counts its finished machines', async () => {
     /Inspecting the machines \([1-8] of 9 machines inspected, \d+ s so far\) …/,
   );
 });
+
+test('an idle night enters a guest at most eight times', async () => {
+  const server = await installServer(buildContainers(1));
+  await server.type('updates --refresh');
+  const before = server.entries.length;
+  assert.equal((await server.liveNight()).exit, 0);
+  assert.ok(server.entries.length - before <= 8, server.entries.slice(before).join('\n'));
+});

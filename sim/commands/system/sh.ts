@@ -179,7 +179,7 @@ async function waitForUnit(process: SimProcess): Promise<number> {
   const beganMs = world.timers.now();
   const unit = node.units.get(`${argv[4] ?? ''}.service`);
   if (unit?.process === undefined || unit.ended === undefined) return 1;
-  const waited = await Promise.race([unit.ended.then(() => 'ended' as const), process.wait(60_000)]);
+  const waited = await Promise.race([unit.ended.then(() => 'ended' as const), process.wait(Number(argv[5]) * 1000)]);
   if (waited !== 'ended') return waited ? 124 : 143;
   process.onKill?.('signal');
   await process.wait(100 - ((world.timers.now() - beganMs) % 100));

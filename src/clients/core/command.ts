@@ -125,7 +125,6 @@ export const commandTimeoutsMs = {
   aptClean: 120_000,
   systemd: 30_000,
   /** The timeout for the command that waits for a systemd unit to finish. It must exceed the minute for which that command waits. */
-  unitEnd: 90_000,
   /** Stopping a unit can be slow, because systemd waits up to 90 s before it kills the unit's processes. */
   systemdStop: 120_000,
   /** Reading a large journal from a slow disk takes a while. */

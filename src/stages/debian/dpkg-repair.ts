@@ -2,6 +2,7 @@
  * Recovers from an interrupted dpkg run. First, `dpkg --configure -a` configures the unpacked packages, because apt refuses to work until
  * that is done. apt then reinstalls the half-unpacked packages along with the rest of the upgrade.
  */
+import type { HostShell } from '../../clients/core/command.ts';
 import { dpkgConfigureArgv } from '../../clients/apt/apt-get.ts';
 import { listPackagesNeedingReinstall, listHalfInstalledPackages } from '../../clients/apt/dpkg.ts';
 import { upgradeRepairUnitName } from '../../clients/linux/systemd/unit-names.ts';
@@ -48,8 +49,11 @@ export async function startDpkgRepair(node: string, context: RunContext): Promis
  * Checks the `dpkg --configure -a` job. Returns `none` if it was never started, `over` if it has ended (successfully or not), and a "not
  * yet" result if it is still running or must be retried because dpkg was locked.
  */
-export async function checkDpkgRepairJob(node: string, context: RunContext): Promise<'none' | 'over' | StepProbeResult> {
-  const shell = getHostShell(context, node);
+export async function checkDpkgRepairJob(
+  node: string,
+  context: RunContext,
+  shell: HostShell = getHostShell(context, node),
+): Promise<'none' | 'over' | StepProbeResult> {
   const unit = upgradeRepairUnitName(context.state().run);
   const state = await readSystemdJobState(shell, unit);
   if (state.kind === 'absent') return 'none';

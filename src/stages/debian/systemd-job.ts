@@ -70,6 +70,20 @@ async function toJobState(state: SystemdUnitState, shell: HostShell, unit: strin
   return { kind: 'failed', log, cause: findFailureCauseInLog(log), failure: classifyAptFailure({ stdout: log, stderr: '' }), killed };
 }
 
+/** A container's progress is read at least this often. */
+const maxWaitInContainerS = 10;
+
+/** A poll in a container first waits there for the job, which needs fewer entries. On another node, it would occupy an SSH session. */
+function buildWaitQueries({ host: { through, ssh } }: HostShell, unit: string): Readonly<Record<string, Query<unknown>>> {
+  return through?.kind === 'lxc' && through.node.own && ssh === undefined ? { end: waitForUnitQuery(unit, maxWaitInContainerS) } : {};
+}
+
+async function pollUnitState(shell: HostShell, unit: string): Promise<SystemdUnitState> {
+  const wait = buildWaitQueries(shell, unit);
+  if (wait['end'] === undefined) return runQuery(shell, unitStateQuery(unit));
+  return unwrapQueryResultOrThrow((await runQueries(shell, { ...wait, state: unitStateQuery(unit) })).state);
+}
+
 async function readStateAndReportProgress(
   shell: HostShell,
   unit: string,
@@ -77,7 +91,7 @@ async function readStateAndReportProgress(
   onProgress: AptProgressListener,
 ): Promise<SystemdUnitState> {
   const part = buildNextLogQuery(shell, unit, context);
-  const queries = { state: unitStateQuery(unit), doing: optionalQuery(aptStatusQuery) };
+  const queries = { ...buildWaitQueries(shell, unit), state: unitStateQuery(unit), doing: optionalQuery(aptStatusQuery) };
   const {
     state,
     doing: progress,
@@ -94,7 +108,7 @@ async function readStateAndReportProgress(
 
 /**
  * Reads the state of a systemd job. On a node, this function also starts a background command that waits for the job to end and then wakes
- * up the run. It does not do so in a guest, where the waiting command would block all other queries.
+ * up the run. It does not do so in a VM, where the waiting command would block all other queries.
  *
  * @param onProgress - Receives apt's progress. If it is given, the growing log is also copied to the run directory.
  */
@@ -104,9 +118,10 @@ export async function pollSystemdJob(
   context: RunContext,
   onProgress?: AptProgressListener,
 ): Promise<SystemdJobState> {
-  const state = await (onProgress === undefined
-    ? readSystemdJobState(shell, unit)
-    : toJobState(await readStateAndReportProgress(shell, unit, context, onProgress), shell, unit));
+  const unitState = await (onProgress === undefined
+    ? pollUnitState(shell, unit)
+    : readStateAndReportProgress(shell, unit, context, onProgress));
+  const state = await toJobState(unitState, shell, unit);
   const { name, through, ssh } = shell.host;
   if (state.kind !== 'working') stopWatchingRemoteJob(name, unit, context);
   else if (through === undefined && ssh === undefined) watchRemoteJob(name, unit, () => waitForUnitEnd(shell, unit), context);

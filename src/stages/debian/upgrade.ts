@@ -1,4 +1,7 @@
 /** Runs `apt-get dist-upgrade` as a transient unit. Success is judged by the exit code, `dpkg --audit` and the installed versions. */
+import type { HostShell } from '../../clients/core/command.ts';
+import { readAhead } from '../../clients/core/read-ahead.ts';
+import { unitStateQuery } from '../../clients/linux/systemd/systemd.ts';
 import { distUpgradeArgv, downgradeArgv } from '../../clients/apt/apt-get.ts';
 import { withAptStatusOutput } from './clients/apt-status.ts';
 import { findFailedAptHook } from './clients/apt-warnings.ts';
@@ -13,7 +16,7 @@ import { bootIdQuery, holdFilesQuery } from '../../clients/linux/host.ts';
 import { clearPackageCache } from '../../clients/apt/package-state.ts';
 import { runningPackageScriptsQuery } from '../../clients/linux/processes.ts';
 import { optionalQuery, runQueries } from '../../clients/core/query.ts';
-import { upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
+import { upgradeRepairUnitName, upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { mayInstallOtherPackages } from '../../gates/approval/plan-revision.ts';
 import { findReleaseUpgrades } from '../../gates/admission/release-upgrade.ts';
 import { formatDuration } from '../../model/text/format.ts';
@@ -287,13 +290,25 @@ const preUpgradeStateCache = new SingleUseStepCache<PreUpgradeState>();
 
 async function readPreUpgradeState({ machine, set }: UpgradeTarget, context: RunContext): Promise<PreUpgradeState> {
   const shell = getHostShell(context, machine);
-  const [job, repair, facts, pending] = await Promise.all([
-    readSystemdJobState(shell, upgradeUnitName(context.state().run)),
-    checkDpkgRepairJob(machine, context),
-    runQueries(shell, { bootId: bootIdQuery, audit: dpkgAuditQuery }),
+  const [jobs, pending] = await Promise.all([
+    readJobsAndDpkg(shell, context),
     readPendingPackages(set, shell, context.runtime.ports.store),
   ]);
-  return { job, repair, ...facts, pending };
+  return { ...jobs, pending };
+}
+
+async function readJobsAndDpkg(hostShell: HostShell, context: RunContext): Promise<Omit<PreUpgradeState, 'pending'>> {
+  const { run } = context.state();
+  const queries = { bootId: bootIdQuery, audit: dpkgAuditQuery };
+  const shell = await readAhead(hostShell, [
+    ...[upgradeUnitName(run), upgradeRepairUnitName(run)].map(unitStateQuery),
+    ...Object.values(queries),
+  ]);
+  return {
+    job: await readSystemdJobState(shell, upgradeUnitName(run)),
+    repair: await checkDpkgRepairJob(hostShell.host.name, context, shell),
+    ...(await runQueries(shell, queries)),
+  };
 }
 
 /**

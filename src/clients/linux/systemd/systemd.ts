@@ -111,21 +111,18 @@ function parseUnitState(text: string, source: CommandOutputOrigin): SystemdUnitS
 /** The `timeout` program exits with this code when its time limit expires. */
 const timeoutExitCode = 124;
 
-/**
- * Waits up to a minute for the unit's program to exit. `tail --pid` checks ten times per second, which costs the host less than polling
- * over SSH.
- */
+/** Takes a unit and a number of seconds. `tail --pid` checks ten times per second, which costs the host less than polling over SSH. */
 export const waitForUnitScript =
-  'pid=$(systemctl show "$1" --property=MainPID --value) && [ "${pid:-0}" -gt 0 ] && exec timeout 60 tail --pid="$pid" -s 0.1 -f /dev/null';
+  'pid=$(systemctl show "$1" --property=MainPID --value) && [ "${pid:-0}" -gt 0 ] && exec timeout "$2" tail --pid="$pid" -s 0.1 -f /dev/null';
 
 /**
- * Waits up to a minute for a unit's program to exit. The result is `unknown` if the program had already exited, or if the host lacks the
+ * Waits for a unit's program to exit. The result is `unknown` if the program had already exited, or if the host lacks the
  * tools for waiting.
  */
-export function waitForUnitQuery(unit: string): Query<'ended' | 'at-work' | 'unknown'> {
-  return rawQuery(
-    readOnlyCommand(commandTimeoutsMs.unitEnd, 'sh', '-c', waitForUnitScript, 'unit-end', assertNotCliOption(unit)),
-    ({ exitCode }) => (exitCode === 0 ? 'ended' : exitCode === timeoutExitCode ? 'at-work' : 'unknown'),
+export function waitForUnitQuery(unit: string, maxWaitS = 60): Query<'ended' | 'at-work' | 'unknown'> {
+  const argv: Argv = ['sh', '-c', waitForUnitScript, 'unit-end', assertNotCliOption(unit), `${maxWaitS}`];
+  return rawQuery({ ...readOnlyCommand(commandTimeoutsMs.systemd + maxWaitS * 1000, ...argv), isIdle: true }, ({ exitCode }) =>
+    exitCode === 0 ? 'ended' : exitCode === timeoutExitCode ? 'at-work' : 'unknown',
   );
 }
 

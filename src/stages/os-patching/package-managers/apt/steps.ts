@@ -16,7 +16,7 @@ import { createAptRefreshHandler } from '../../../debian/refresh-and-download.ts
 import { createAptUpgradeHandler } from '../../../debian/upgrade.ts';
 import {
   removeSystemdJob,
-  readSystemdJobState,
+  pollSystemdJob,
   buildPackageLockRetryResult,
   buildPackageLockWaitResult,
   startSystemdJob,
@@ -84,7 +84,7 @@ export const downloadMachinePackagesHandler = withStepTraits(
       ),
     probe: async ({ machine }, _memo, context) => {
       const [hostShell, unit] = [getHostShell(context, machine), downloadUnitName(context.state().run)];
-      const job = await readSystemdJobState(hostShell, unit);
+      const job = await pollSystemdJob(hostShell, unit, context);
       if (job.kind === 'working') return buildJobStillRunningResult(unit, machine);
       if (job.kind === 'succeeded') await readDownloadedChangelogs(machine, context);
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
