@@ -1,8 +1,7 @@
 /** Times the commands and the web UI's actions on a server, and on one with ten times the guests. All times are simulated. */
 import type { WebUiAction } from '../src/web/page-actions.ts';
-import { installServer } from '../test/speed/container-server.ts';
 import { buildMaxBudget, formatSeconds, type Benchmark, type Measurement } from './measurement.ts';
-import { buildOrdinaryContainers } from './night.ts';
+import { installMixedServer } from './night.ts';
 
 /** They are timed in this order, so all but the first find recent package lists. */
 const tasks: readonly { readonly task: string | WebUiAction; readonly maxSmallS?: number; readonly maxS?: number }[] = [
@@ -29,7 +28,7 @@ const tasks: readonly { readonly task: string | WebUiAction; readonly maxSmallS?
 ];
 
 async function timeTasks(count: number): Promise<readonly number[]> {
-  const server = await installServer(buildOrdinaryContainers(count));
+  const server = await installMixedServer(count);
   const { program, repositories, systems } = server;
   repositories.publishSecurityFix('libssl3t64', systems);
   const times: number[] = [];
@@ -45,7 +44,8 @@ async function timeTasks(count: number): Promise<readonly number[]> {
 
 export const commandsBenchmark: Benchmark = {
   name: 'commands',
-  about: 'each command on a server whose containers all lack a fix, and with ten times as many; argument: the smaller number',
+  about:
+    'each command on a server whose containers have applications and lack a fix, and with ten times as many; argument: the smaller number',
   measure: async ([count = '20'], size) => {
     const [few, many] = size === 'tiny' ? [4, 5] : [Number(count), 10 * Number(count)];
     const [small, large] = [await timeTasks(few), await timeTasks(many)];

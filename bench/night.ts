@@ -10,6 +10,7 @@ import { buildMaxBudget, type Benchmark, type Measurement } from './measurement.
 interface Night {
   readonly update: 'security fix' | 'trivial update' | 'nothing';
   readonly nameServers?: number;
+  readonly isMixed?: true;
 }
 
 /** Every container has a metrics agent, and every fifth a web server on port 80. */
@@ -23,8 +24,21 @@ export function buildOrdinaryContainers(count: number, nameServers = 0): readonl
   );
 }
 
+/** Every container has an up-to-date application from a Helper-Script, and every fourth has a bind mount, so it gets a backup instead of a snapshot. */
+export function installMixedServer(count: number): Promise<ContainerServer> {
+  const guests = buildOrdinaryContainers(count).map((guest, index): GuestSpec => ({
+    ...guest,
+    tags: ['community-script'],
+    inside: { ...guest.inside, applications: { [guest.name ?? '']: { installed: '1.0', released: '1.0' } } },
+    ...(index % 4 === 2 && { config: { mp0: `/mnt/data${index},mp=/data` } }),
+  }));
+  return installServer(guests, { guestSettings: '{ snapshot: if-possible, backup: local, applications: update }' });
+}
+
 async function prepare(count: number, night: Night): Promise<ContainerServer> {
-  const server = await installServer(buildOrdinaryContainers(count, night.nameServers));
+  const server = await (night.isMixed === true
+    ? installMixedServer(count)
+    : installServer(buildOrdinaryContainers(count, night.nameServers)));
   if (night.update === 'security fix') server.repositories.publishSecurityFix('libssl3t64', server.systems);
   if (night.update === 'trivial update') server.repositories.publish(server.systems, { name: 'tzdata', to: '2027a-1' });
   return server;
@@ -64,8 +78,10 @@ async function timeNight(count: number, night: Night): Promise<number> {
 const nights: readonly Night[] = [
   { update: 'security fix' },
   { update: 'security fix', nameServers: 2 },
+  { update: 'security fix', isMixed: true },
   { update: 'trivial update' },
   { update: 'nothing' },
+  { update: 'nothing', isMixed: true },
 ];
 
 const maxRatioByCount: Readonly<Record<number, number>> = { 30: 0.8, 100: 0.5 };
@@ -74,7 +90,7 @@ async function compare(count: number, night: Night): Promise<Measurement> {
   const [ownMs, loopMs] = [await timeNight(count, night), await timePlainLoop(count, night)];
   const limit = night.update === 'security fix' ? maxRatioByCount[count] : undefined;
   return {
-    what: `${night.update}, ${count} containers${night.nameServers === undefined ? '' : ` with ${night.nameServers} name servers`}: proxroll / the loop`,
+    what: `${night.update}, ${count} containers${night.nameServers === undefined ? '' : ` with ${night.nameServers} name servers`}${night.isMixed === true ? ' with applications and bind mounts' : ''}: proxroll / the loop`,
     measured: `${(ownMs / 60_000).toFixed(1)} / ${(loopMs / 60_000).toFixed(1)} min = ${(ownMs / loopMs).toFixed(2)}`,
     ...(limit === undefined ? {} : { budget: buildMaxBudget(ownMs / loopMs, limit, `${limit}`) }),
   };

@@ -52,7 +52,10 @@ export async function installServer(guests: readonly GuestSpec[], options: Serve
   const program = await SimulatedProgram.make({
     world: {
       nodes: { pve1: { memoryBytes } },
-      storages: { 'local-lvm': { type: 'lvmthin', content: 'images,rootdir', totalBytes: 4096 * GiB } },
+      storages: {
+        local: { type: 'dir', content: 'iso,vztmpl,backup', totalBytes: 2048 * GiB },
+        'local-lvm': { type: 'lvmthin', content: 'images,rootdir', totalBytes: 4096 * GiB },
+      },
       guests: Object.fromEntries(guests.map((guest, index) => [100 + index, guest])),
       latencies: { guestEntryMs: 100 },
     },
