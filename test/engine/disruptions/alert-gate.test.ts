@@ -51,7 +51,7 @@ test('waits for an Alertmanager that has answered since the last guest was shut 
     alertmanager.goDown('stops');
     const [, whileDown] = await judge();
     alertmanager.start();
-    await harness.advance(180_000);
+    await harness.advance(181_000);
     return whileDown;
   };
   await find(false);
