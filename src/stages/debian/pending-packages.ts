@@ -20,10 +20,7 @@ import type { StateStore } from '../../ports/store.ts';
 export async function readPendingPackages(planned: PackageSet, shell: HostShell, store: StateStore): Promise<QueryResult<PackageSet>> {
   const { chosen } = planned;
   if (planned.isDowngrade === true) return (await runQueries(shell, { pending: downgradeSimulationQuery(chosen ?? []) })).pending;
-  const [rejections, unpinned] = await Promise.all([
-    readRejections(shell.shell),
-    simulateWithoutPins(chosen, shell, store),
-  ]);
+  const [rejections, unpinned] = await Promise.all([readRejections(shell.shell), simulateWithoutPins(chosen, shell, store)]);
   assertRejectionsIntact(rejections, shell.host.name);
   if (!rejections.known) return rejections;
   const pins = updateWithheldVersions(planned, getRejectionScope(shell.host), rejections.value);
@@ -43,7 +40,11 @@ export async function readPendingPackages(planned: PackageSet, shell: HostShell,
 }
 
 /** The plan's answer still holds if none of apt's and dpkg's files has changed since. */
-function simulateWithoutPins(chosen: PackageSet['chosen'], shell: HostShell, store: StateStore): Promise<Pick<HostPackageState, 'pending'>> {
+function simulateWithoutPins(
+  chosen: PackageSet['chosen'],
+  shell: HostShell,
+  store: StateStore,
+): Promise<Pick<HostPackageState, 'pending'>> {
   if (chosen === undefined && hasCachedPackageState(shell)) return readPackageState(shell);
   const pending = chosen === undefined ? upgradeSimulationQuery : partialUpgradeSimulationQuery(chosen);
   return runQueries(withReusedAptAnswers(shell.host, { shell: shell.shell, store }), { pending });
