@@ -56,7 +56,7 @@ export interface ObservedNode {
 export async function observeNodes<T extends ObservedNode>(
   nodes: readonly T[],
   context: RunContext,
-): Promise<readonly (T & { readonly observed: NodeObservation })[]> {
+): Promise<readonly (T & { readonly observed: NodeObservation } & Pick<ClusterView, 'lacksQuorum'>)[]> {
   if (nodes.length === 0) return [];
   const local = getLocalShell(context);
   const hasCeph = nodes.some(({ baseline: { cephDaemons = [] } }) => cephDaemons.length > 0);
@@ -64,9 +64,9 @@ export async function observeNodes<T extends ObservedNode>(
   const isStandalone = context.getClusterState().membership.kind === 'lone';
   return Promise.all(
     nodes.map(async (one) => {
-      const [own, [{ storages, offline }, ceph]] = await Promise.all([observeHost(one, context), view]);
+      const [own, [{ storages, offline, lacksQuorum }, ceph]] = await Promise.all([observeHost(one, context), view]);
       const membership = isStandalone ? 'standalone' : offline.includes(one.node) ? 'offline' : 'member';
-      return { ...one, observed: { ...own, membership, storages, ceph } as const };
+      return { ...one, lacksQuorum, observed: { ...own, membership, storages, ceph } as const };
     }),
   );
 }
@@ -92,13 +92,20 @@ export function withStorageStates(rows: NodeObservation['storages'], states: Sto
   return mapQueryResult(rows, (all) => all.map((row) => (isLost(row) ? { ...row, available: false } : row)));
 }
 
-async function readClusterView(context: RunContext): Promise<Pick<NodeObservation, 'storages'> & { readonly offline: readonly string[] }> {
+interface ClusterView extends Pick<NodeObservation, 'storages'> {
+  readonly offline: readonly string[];
+  /** If true, the local node may be the one that is cut off, so a node that looks offline may be running. */
+  readonly lacksQuorum: boolean;
+}
+
+async function readClusterView(context: RunContext): Promise<ClusterView> {
   const files = await readResourceFiles(context, {});
   const resources = await getClusterResourcesWithApiFallback(getLocalShell(context), files).catch(toUnknown);
-  const members = files.members.known && files.members.value.kind === 'cluster' ? files.members.value.nodes : [];
+  const cluster = files.members.known && files.members.value.kind === 'cluster' ? files.members.value : undefined;
   return {
     storages: mapQueryResult(resources, ({ storages }) => storages),
-    offline: members.flatMap(({ name, online }) => (online ? [] : [name])),
+    offline: (cluster?.nodes ?? []).flatMap(({ name, online }) => (online ? [] : [name])),
+    lacksQuorum: cluster?.quorate === false,
   };
 }
 

@@ -245,7 +245,7 @@ async function readPatchedNodes(context: RunContext): Promise<readonly PatchedNo
 
 export interface PatchedNodesVerdict {
   readonly pause: PauseError | undefined;
-  /** True if a node was left out as offline. The local node may only have been cut off for a moment. */
+  /** True if a node was left out as offline. It may be back a moment later. */
   readonly isPartial?: boolean;
 }
 
@@ -260,7 +260,7 @@ export async function checkPatchedNodes(purpose: 'return' | 'disruption', node: 
   const halfUpgraded = isReturn && patched.length === 0 ? findHalfUpgradedNode(node, context) : undefined;
   const all = await observeNodes(halfUpgraded === undefined ? patched : [halfUpgraded], context);
   const judged = all
-    .filter(({ observed }) => isReturn || observed.membership !== 'offline' || observed.host.known)
+    .filter(({ observed, lacksQuorum }) => isReturn || lacksQuorum || observed.membership !== 'offline' || observed.host.known)
     // A guest that has just been started may be a storage server that is still booting.
     .map((one) => judge(one, one.observed, context.getClusterState(), context, isReturn ? { hasStoppedGuests: true } : {}));
   // A return restores service, so what cannot be read is left to the next node's turn, or to the end of the run.
