@@ -63,7 +63,7 @@ test('an outage of two nights is one warning and one resolution', async () => {
   await until(14);
   assert.deepEqual(
     messages.filter(({ kind }) => kind !== 'planned').map((message) => `${message.severity}: ${getHeadline(message)}`),
-    ['warning: wiki and git were not patched', 'info: wiki and git are no longer being skipped'],
+    ['warning: git and wiki were not patched', 'info: git and wiki are no longer being skipped'],
   );
 });
 
