@@ -9,7 +9,7 @@ import type { Argv, ShellCommand } from '../../../src/ports/shell.ts';
 
 const clock = createSystemClock();
 const host = { name: 'pve1', own: true };
-const createRunner = (shell: Argv = ['env', 'SHARED=yes', 'sh']) => createSharedUnitRunner(shell, clock, createSystemRandom());
+const createRunner = (shell: Argv = ['sh', '-c', 'SHARED=yes sh; :']) => createSharedUnitRunner(shell, clock, createSystemRandom());
 const createShell = () => createLocalShell({ clock, tryFirst: createRunner() });
 const inUnit = (argv: Argv, more: Partial<ShellCommand> = {}): ShellCommand => ({
   argv: wrapToRunOutsideSandbox(argv, 30),
@@ -37,12 +37,19 @@ test('returns each command’s own output and exit code, and passes its argument
 });
 
 test('runs commands that follow each other in one shell, and simultaneous ones in several', async () => {
-  const run = createRunner(['sh', '-c', 'export SHARED=$$; exec sh']);
+  const run = createRunner(['sh', '-c', 'SHARED=$$ sh; :']);
   const identify = async (): Promise<string | undefined> => (await run(inUnit(['printenv', 'SHARED'])))?.stdout;
   const [first, second] = [await identify(), await identify()];
   assert.match(first ?? '', /^\d+\n$/);
   assert.equal(second, first);
   assert.equal(new Set(await Promise.all([identify(), identify(), identify()])).size, 3);
+});
+
+test('ends the program that has started the shell, and goes on using the shell', async () => {
+  const run = createRunner(['sh', '-c', 'STARTER=$$ sh; :']);
+  const first = await run(inUnit(['sh', '-c', 'while kill -0 $STARTER 2>/dev/null; do sleep 0.05; done; echo $STARTER']));
+  assert.throws(() => process.kill(Number(first?.stdout), 0), { code: 'ESRCH' });
+  assert.equal((await run(inUnit(['printenv', 'STARTER'])))?.stdout, first?.stdout);
 });
 
 test('lets no process that a command leaves behind write into the next answer', async () => {
