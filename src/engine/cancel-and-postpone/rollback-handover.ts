@@ -66,6 +66,16 @@ export function listChangesToHandOver(run: ReplacedRunState, rollback: Pick<Roll
   ];
 }
 
+/** The rollback brings these guests back, but cannot find out itself what worked in them before the update. */
+export function listBaselinesToHandOver(
+  { baselines }: Pick<RunState, 'baselines'>,
+  inherited: readonly TemporaryChange[],
+  node: string,
+): RunState['baselines'][number]['guests'] {
+  const vmids = new Set(inherited.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
+  return baselines.flatMap(({ turn, guests }) => (turn === node ? guests.filter(({ vmid }) => vmids.has(vmid)) : []));
+}
+
 function listLostGuests(run: ReplacedRunState, node: string): readonly TemporaryGuestChange[] {
   if (run.paused?.code !== 'guest.lost') return [];
   return run.temporaryChanges.flatMap((change) => ('vmid' in change && findNodeOfFailedStart(change, run) === node ? [change] : []));

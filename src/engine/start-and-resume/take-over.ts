@@ -25,7 +25,7 @@ import { collectAcceptancesAtStart } from './acceptances.ts';
 import { beginJournal } from './begin-journal.ts';
 import { planRollback } from './begin-rollback.ts';
 import type { RunExecutionResult, RunOptions } from '../run-execution/execute-run.ts';
-import { listChangesToHandOver } from '../cancel-and-postpone/rollback-handover.ts';
+import { listBaselinesToHandOver, listChangesToHandOver } from '../cancel-and-postpone/rollback-handover.ts';
 import { listRunSettings } from '../run-spec/run-settings.ts';
 import { applyRunSpec } from '../run-spec/set-up-run.ts';
 import { specifyIntervention } from '../../model/run/run-spec.ts';
@@ -114,6 +114,8 @@ export async function beginRunAfterHandover(
   const journal = await beginJournal(runtime, began, options.onEvent);
   await writeFileToRunDirectory(store, run, 'plan.json', plan);
   await journal.record({ type: 'plan.made', plan });
+  const guests = listBaselinesToHandOver(replaced, inherited, rollback.node);
+  if (guests.length > 0) await journal.record({ type: 'guests.probed', turn: rollback.node, guests });
   await options.onReplaced?.(replaced);
   return journal.state;
 }

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestMove, RunState } from '../../../src/engine/journal/run-state.ts';
-import { listChangesToHandOver, listChangesToRevertAtHandover } from '../../../src/engine/cancel-and-postpone/rollback-handover.ts';
+import {
+  listBaselinesToHandOver,
+  listChangesToHandOver,
+  listChangesToRevertAtHandover,
+} from '../../../src/engine/cancel-and-postpone/rollback-handover.ts';
 import type { TemporaryChange } from '../../../src/model/run/temporary-change.ts';
 
 const guest = { vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve2' } as const;
@@ -132,4 +136,13 @@ test('a moved guest that the run has given up starting on the node becomes a sto
   ]);
   assert.deepEqual(listChangesToRevertAtHandover(pausedFor('guest.lost'), rollback), [elsewhere]);
   assert.deepEqual(listChangesToHandOver(pausedFor('asked'), rollback), [maintenance]);
+});
+
+test('hands over what worked in the guests that the rollback has to bring back', () => {
+  const probed = (vmid: number) => ({ vmid, kind: 'qemu', title: `vm ${vmid}`, probes: ['guest-agent'] }) as const;
+  const baselines = [
+    { turn: 'pve3', guests: [{ ...probed(102), probes: [] }] },
+    { turn: 'pve2', guests: [probed(102), probed(103)] },
+  ];
+  assert.deepEqual(listBaselinesToHandOver({ baselines }, [maintenance, moved], 'pve2'), [probed(102)]);
 });
