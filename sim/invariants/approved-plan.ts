@@ -186,6 +186,8 @@ function listAnnouncedGuests({ nodePlans, machines = [] }: Plan): readonly numbe
     ...machines.flatMap(
       ({ disrupts, steps }): readonly { readonly vmid: number }[] => disrupts ?? steps.flatMap(({ dependants = [] }) => dependants),
     ),
+    // Only the plan of a requested rollback has this step.
+    ...machines.flatMap(({ steps }) => steps.flatMap(({ kind, guest }) => (kind.endsWith(':shut-down') ? (guest ?? []) : []))),
     ...machines.filter(announcesOwnRestart).flatMap(({ steps }) => steps.flatMap(({ guest }) => guest ?? [])),
   ].map(({ vmid }) => vmid);
 }
