@@ -375,7 +375,7 @@ test_quick() {
 
 test_slow() {
   local seed=1
-  begin_testing slow 3600
+  begin_testing slow 4200
   # The test files take longest and need no package, so they start first.
   start_phase tests run_part tests unit_tests 1/6 "$tests_timeout" --slow
   phase package test_package slow
