@@ -104,7 +104,8 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
         resumes: 0,
         acceptedKernelErrors: [],
         acceptedDown: [],
-        baselines: [],
+        baselines:
+          began.rollback?.guestBaselines === undefined ? [] : [{ turn: began.rollback.node, guests: began.rollback.guestBaselines }],
         addedPackages: [],
       });
     }

@@ -84,7 +84,8 @@ export async function completeInterruptedHandover(runtime: Runtime, options: Run
 
 /**
  * Begins the journal of the rollback to which the run was handed over. This needs neither the cluster nor its lock, so nothing can come
- * between the two runs. The first entry has the plan too, because a run without one would plan again.
+ * between the two runs. The process may die after the first entry, so that has all that the rollback inherits. It has the plan too,
+ * because a run without one would plan again.
  */
 export async function beginRunAfterHandover(
   runtime: Runtime,
@@ -98,7 +99,13 @@ export async function beginRunAfterHandover(
   const { inherited: _predicted, ...rest } = resolved;
   const inherited = listChangesToHandOver(replaced, resolved);
   const openShutdowns = replaced.temporaryChanges.filter((change) => isReportedAsStopping(change) && !inherited.includes(change));
-  const rollback = { ...rest, ...(inherited.length === 0 ? {} : { inherited }), ...(openShutdowns.length === 0 ? {} : { openShutdowns }) };
+  const guestBaselines = listBaselinesToHandOver(replaced, inherited, resolved.node);
+  const rollback = {
+    ...rest,
+    ...(inherited.length === 0 ? {} : { inherited }),
+    ...(openShutdowns.length === 0 ? {} : { openShutdowns }),
+    ...(guestBaselines.length === 0 ? {} : { guestBaselines }),
+  };
   const began = {
     run,
     node: replaced.node,
@@ -114,8 +121,6 @@ export async function beginRunAfterHandover(
   const journal = await beginJournal(runtime, began, options.onEvent);
   await writeFileToRunDirectory(store, run, 'plan.json', plan);
   await journal.record({ type: 'plan.made', plan });
-  const guests = listBaselinesToHandOver(replaced, inherited, rollback.node);
-  if (guests.length > 0) await journal.record({ type: 'guests.probed', turn: rollback.node, guests });
   await options.onReplaced?.(replaced);
   return journal.state;
 }

@@ -1,4 +1,5 @@
 /** Defines what `proxroll rollback` takes back on one node. The rollback of a guest to its snapshot is another matter. */
+import type { GuestHealthBaseline } from '../health/health.ts';
 import type { NodeHealthBaseline, RejectedVersion } from '../plan/step.ts';
 import type { TemporaryChange, TemporaryGuestChange } from './temporary-change.ts';
 import { cmd, type RichText } from '../text/rich-text.ts';
@@ -46,6 +47,8 @@ export type Rollback = (KernelRollback | PackageRollback) & {
   readonly haLocations?: Readonly<Record<number, string>>;
   /** The node's state before the replaced run patched it. Its present state may already show the damage. */
   readonly baseline?: NodeHealthBaseline;
+  /** What worked in the inherited guests before the replaced run stopped or moved them. */
+  readonly guestBaselines?: readonly GuestHealthBaseline[];
 };
 
 /** Lists the guests that the replaced run has moved away, and that the rollback brings back. */

@@ -4,7 +4,13 @@ import { test } from 'node:test';
 import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import { readResumeMarker, writeResumeMarker } from '../../../src/engine/stored-runs/stored-runs.ts';
 import type { RunOptions } from '../../../src/engine/run-execution/execute-run.ts';
-import { admitHandover, completeInterruptedHandover, findRunAwaitingRollback } from '../../../src/engine/start-and-resume/take-over.ts';
+import { parseJournal } from '../../../src/engine/journal/journal.ts';
+import {
+  admitHandover,
+  beginRunAfterHandover,
+  completeInterruptedHandover,
+  findRunAwaitingRollback,
+} from '../../../src/engine/start-and-resume/take-over.ts';
 import { savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
 import type { OperatorTrigger } from '../../../src/gates/admission/admission.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
@@ -112,6 +118,16 @@ test('begins the awaited rollback with its plan, the changes that are left to it
   assert.deepEqual(calls, ['run.began', 'plan.made', `replaced ${run}`]);
   assert.equal(await readResumeMarker(harness.runtime.ports.store), state.run);
   assert.match(harness.disk.files.get(`runs/${state.run}/plan.json`) ?? '', /"nodePlans"/);
+});
+
+test('the first journal entry alone tells what worked in the guests that the rollback brings back', async () => {
+  const harness = await EngineHarness.create();
+  const guests = [{ vmid: 102, kind: 'qemu', title: 'vm 102', probes: ['guest-agent'] }] as const;
+  await harness.record({ type: 'guests.probed', turn: 'pve2', guests });
+  await harness.recordChanges({ kind: 'guest-left', guest: 'qemu', home: 'pve2', vmid: 102, title: 'vm 102' });
+  const state = await harness.drive(beginRunAfterHandover(harness.runtime, buildOptions([]), harness.context.state(), begun));
+  const [first] = harness.disk.files.get(`runs/${state.run}/journal.jsonl`)?.split('\n') ?? [];
+  assert.deepEqual(parseJournal(state.run, `${first}\n`).state.baselines, [{ turn: 'pve2', guests }]);
 });
 
 test('the rollback inherits nothing that was only predicted, and gets an unused id', async () => {
