@@ -170,7 +170,7 @@ export interface PromisedStart extends Occurrence {
   readonly cameTrue: boolean;
 }
 
-/** Every future time in a message is the start or the continuation of a run. */
+/** Apart from a backup job's schedule, every future time in a message is the start or the continuation of a run. */
 export function listPromisedStarts(seen: Observations): readonly PromisedStart[] {
   return seen.messages.flatMap((message) =>
     listNamedTimes(message)
@@ -212,8 +212,12 @@ function isAboutSchedule({ kind, schedule, text }: ReceivedMessage, name: string
   return name === (schedule ?? name) || (kind === 'problems' && text.includes(`schedule ${name}: `));
 }
 
+/** A message quotes a backup job by its schedule. The simulator writes a date there if no daily time leads to the job's next start. */
+const quotedJobSchedule = /"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC"/g;
+
 /** Reads the forms `2026-04-12 04:00`, `Sun 04:00` and `in 6 d 22 h`. A window such as `Sun 04:00-08:00` is no date. */
-function listNamedTimes({ text, writtenAtMs: atMs }: ReceivedMessage): readonly NamedTime[] {
+function listNamedTimes({ text: whole, writtenAtMs: atMs }: ReceivedMessage): readonly NamedTime[] {
+  const text = whole.replace(quotedJobSchedule, '');
   const dates = [...text.matchAll(/(?<!--until '?)(\d{4}-\d\d-\d\d) (\d\d:\d\d)/g)].map(([, date, time]) => Date.parse(`${date}T${time}`));
   const weekdays = [...text.matchAll(/\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun) (\d\d:\d\d)(?!-)/g)].flatMap(
     ([, weekday = '', time = '']) =>

@@ -145,6 +145,17 @@ for (const time of ['on Sun 2026-04-12 04:00', 'on Sun 04:00', 'in 6 d 1 h'])
     assert.match((await resumeOn(24)).join('\n'), /^dates in messages that did not come true: .* names day 17, Sun Apr 12 04:.0$/);
   });
 
+test("takes the date in a backup job's schedule for no promise, but the next date in that message", async () => {
+  const misses = await listMisses(({ messages, changingRuns }) => {
+    changingRuns.add('run-11');
+    const text = 'waited for the backup job "2026-04-09 02:04:00 UTC" to nas; continues on 2026-04-12 04:00';
+    messages.push(buildMessage(11, text, { schedule: 'monthly', severity: 'info', subject: 'postponed' }));
+  });
+  assert.deepEqual(misses, [
+    'dates in messages that did not come true: day 11, Mon Apr 06 03:10: "postponed" names day 17, Sun Apr 12 04:00',
+  ]);
+});
+
 function buildExposure(machine: string, from: number, until: number, needsApproval = false): Exposure {
   return {
     machine,
