@@ -92,3 +92,25 @@ expect: { run: finished }
     'invariant 21 (nothing changes without the required approval): curl 1 was installed on pve2, but is not in the approved plan',
   ]);
 });
+
+test("allows a guest's requested rollback to stop it only if the confirmed plan has that step", async () => {
+  const text = `intent: A guest's rollback must follow the plan that was confirmed for it
+world: three-nodes
+approved: shown
+due: []
+guests: { 120: { kind: lxc, name: shop, on: pve2, inside: { services: [nginx.service], update-command: { breaks: [nginx.service] } } } }
+config: { guests: { patch: { 120: { name: shop, snapshot: keep, update: update-shop } } } }
+do: [{ when: +1h after run finished, person: rolls-back, guest: 120 }]
+expect: { run: finished }
+`;
+  const { problems, history } = await runScenario(parseScenario(text, 'guest rollback'), runProxrollAgent);
+  assert.deepEqual(problems, []);
+
+  const approvals = history.admission.approvals.map(({ plan, ...approval }) => {
+    const machines = plan.machines?.map((turn) => ({ ...turn, steps: turn.steps.filter(({ kind }) => kind !== 'guests:shut-down') }));
+    return { ...approval, plan: { ...plan, machines: machines ?? [] } };
+  });
+  assert.deepEqual(listBrokenInvariants({ ...history, admission: { ...history.admission, approvals } }), [
+    'invariant 36 (an approved plan names every guest that the run stops): ct 120 (shop) was shut down, but the approved plan does not announce that',
+  ]);
+});
