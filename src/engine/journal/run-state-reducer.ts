@@ -223,9 +223,9 @@ function reduceEvent(
     case 'workloads.starting':
       return {};
     case 'guest.stays': {
-      const { begun, down, mayStop } = event;
+      const { begun, down, mayStop, restarted } = event;
       const targetError = event.isTargetSuspect === true ? event.detail : undefined;
-      endGuestMoves(event.vmid, state, at, { end: 'stayed', ...omitUndefined({ begun, down, mayStop, targetError }) });
+      endGuestMoves(event.vmid, state, at, { end: 'stayed', ...omitUndefined({ begun, down, mayStop, restarted, targetError }) });
       return {};
     }
     case 'change.made':

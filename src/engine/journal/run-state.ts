@@ -190,7 +190,8 @@ export interface StepStateBase {
   readonly interruptedAttempts?: readonly StepCrashRecoveryData[];
 }
 
-export interface GuestMove extends RunEventPayload<'guest.leaving'>, Pick<RunEventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'> {
+export interface GuestMove
+  extends RunEventPayload<'guest.leaving'>, Pick<RunEventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop' | 'restarted'> {
   readonly startedAtMs: number;
   /** Counts the operations on this guest within the run, starting at 1. The number is part of the name of the operation's systemd unit. */
   readonly attempt: number;

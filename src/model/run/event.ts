@@ -255,6 +255,8 @@ export type RunEvent =
       readonly down?: true;
       /** The guest was still running when the shutdown command timed out, and may still shut down later. */
       readonly mayStop?: true;
+      /** The migration failed after it had stopped the container, and has started it again where it was. */
+      readonly restarted?: true;
       /** True if the node on which the guest was to run may have caused the failure. */
       readonly isTargetSuspect?: true;
     }

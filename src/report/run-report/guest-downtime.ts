@@ -147,11 +147,11 @@ function hasIgnoredShutdown(vmid: number, { temporaryChanges, returned }: RunSta
 
 /** Lists the outages of guests that proxroll shut down or migrated with a restart. */
 function listRequestedOutages(state: TimedRun): readonly Outage[] {
-  return state.guests.flatMap(({ vmid, title, how, end, down, startedAtMs, endedAtMs = startedAtMs }): readonly Outage[] => {
+  return state.guests.flatMap(({ vmid, title, how, end, down, restarted, startedAtMs, endedAtMs = startedAtMs }): readonly Outage[] => {
     // The container was stopped for its migration, and had to be started separately.
     if (how === 'restart-migration' && down === true)
       return [{ vmid, title, span: [startedAtMs, findRecoveryTimeMs(vmid, endedAtMs, state)] }];
-    if (end !== 'arrived') return [];
+    if (end !== 'arrived' && restarted !== true) return [];
     if (how === 'restart-migration') return [{ vmid, title, span: [startedAtMs, endedAtMs] }];
     return how === 'shutdown' || how === 'halt' ? [{ vmid, title, span: [startedAtMs, findRecoveryTimeMs(vmid, endedAtMs, state)] }] : [];
   });

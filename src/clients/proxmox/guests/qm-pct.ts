@@ -156,6 +156,11 @@ export function didCommandFailBeforeTouchingGuest(log: string): boolean {
   return log.includes('cluster not ready - no quorum') || wasCommandRefusedByLock(log);
 }
 
+/** Returns whether a failed `pct migrate --restart` had stopped its container, and started it again (`final_cleanup` in PVE::LXC::Migrate). */
+export function wasContainerRestartedOnSource(log: string): boolean {
+  return log.includes('start container on source node');
+}
+
 export function wasCommandRefusedByLock(log: string): boolean {
   return /can't lock file '[^'\n]*' - got timeout|(VM|CT) is locked|Failed to obtain guest migration lock/.test(log);
 }

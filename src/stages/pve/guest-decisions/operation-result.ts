@@ -3,6 +3,7 @@ import { guestOperationUnitName } from '../../../clients/linux/systemd/unit-name
 import {
   classifyGuestCommandFailure,
   didCommandFailBeforeTouchingGuest,
+  wasContainerRestartedOnSource,
   type GuestStatusOnNode,
 } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
@@ -259,6 +260,7 @@ function buildFailure(move: GuestMove, failure: FailedGuestOperation, log: strin
     detail: why,
     ...(begun ? {} : { begun }),
     ...(stoppedOn === undefined ? (mayStop ? { mayStop } : {}) : { down: true }),
+    ...(stoppedOn === undefined && log !== undefined && wasContainerRestartedOnSource(log) ? { restarted: true } : {}),
     ...(isTargetSuspect(move, failure, log, situation) ? { isTargetSuspect: true } : {}),
   };
 }

@@ -216,6 +216,11 @@ testResults([
   ['a migration does not repeat a request', repeated('shutdown 101 pve1', 'timed-out', 6, live), ...stays('pve1 detail=boom')],
 
   [
+    'a container that its failed migration has started again was restarted',
+    ended(restart, fails('start final cleanup\nstart container on source node'), 'pve1', running),
+    ...stays('pve1 detail=boom restarted=true isTargetSuspect=true', 201),
+  ],
+  [
     'a container that did not stop may still do so',
     ended(restart, fails(stillUpLog), 'pve1', running),
     ...stays('pve1 detail=boom mayStop=true', 201),
