@@ -45,6 +45,12 @@ function getRollbackOutcome(machine: string, state: RunState): 'none' | 'seen' |
   return name !== undefined && name === rollback.detail ? 'seen' : 'unseen';
 }
 
+/** Returns whether the run has stopped working on a rollback without seeing its end. Each disk may then be from before the upgrade. */
+function isLeftInRollback(machine: string, { phase, nodesDone, temporaryChanges }: RunState): boolean {
+  if (phase === 'running' && !nodesDone.some((done) => done.machine === machine)) return false;
+  return temporaryChanges.some((change) => change.kind === 'guest-stopped' && change.title === machine && change.rollbackTo !== undefined);
+}
+
 /** Extends the packages of a machine's upgrade step by those that were admitted right before it ran. */
 export function withAddedPackages(set: PackageSet, machine: string, { addedPackages }: Pick<RunState, 'addedPackages'>): PackageSet {
   const added = addedPackages.flatMap(({ machine: title, changes }) => (title === machine ? changes : []));
@@ -57,7 +63,8 @@ export function getInstalledPackages(machine: string, state: RunState): Installe
   const planned = upgrade !== undefined && 'set' in upgrade.step ? upgrade.step.set : undefined;
   if (wasRolledBack(machine, state)) return { extent: 'none', set: emptyPackageSet };
   if (upgrade === undefined || planned === undefined) return getPackagesOfEarlierAttempts(machine, state);
-  if (getRollbackOutcome(machine, state) === 'unseen') return { extent: 'unknown', set: emptyPackageSet };
+  if (getRollbackOutcome(machine, state) === 'unseen' || isLeftInRollback(machine, state))
+    return { extent: 'unknown', set: emptyPackageSet };
   if (upgrade.status === 'done') {
     // A machine's step keeps its original packages when the operator accepts further ones.
     const admitted = isMachineStep(upgrade.step) ? state.plan?.machines?.find(({ machine: title }) => title === machine)?.set : undefined;
