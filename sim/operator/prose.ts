@@ -226,9 +226,13 @@ function shutDownFromInside({ guests, context }: Instruction): AdviceActions {
   return guests.filter(({ up }) => up).map(({ vmid }) => act(() => injectFaultUnlogged(context, operatorFaults.killsGuest(vmid))));
 }
 
+/** Proxmox VE refuses to start an HA guest in the error state, and says that it must be disabled first. */
 function startGuest(guest: SimGuest, context: FaultContext): AdviceAction {
-  const { kind, vmid, node, up } = guest;
-  return up ? act(() => undefined) : runProgram(`${kind === 'qemu' ? 'qm' : 'pct'} start ${vmid}`, context.world.node(node), context);
+  const { kind, vmid, sid, node, up } = guest;
+  const { world } = context;
+  if (up) return act(() => undefined);
+  if (world.ha.services.find(sid)?.state === 'error') return repair(() => world.ha.services.clearError(sid));
+  return runProgram(`${kind === 'qemu' ? 'qm' : 'pct'} start ${vmid}`, world.node(node), context);
 }
 
 function restartByForce({ guests, context }: Instruction): AdviceActions {

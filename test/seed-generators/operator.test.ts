@@ -132,6 +132,20 @@ test('looks for the server and the route of a storage that no node reaches', asy
   );
 });
 
+for (const [route, advice] of [
+  ['', /next: storage remote needs vm 110 \(gate\), which is stopped: run ha-manager set vm:110 --state disabled /],
+  [', hidden: true', /next: make storage remote available again/],
+] as const)
+  test(`clears the HA error of a stopped router${route}`, async () => {
+    const result = await runWithOperator(
+      stoppedRouter(route)
+        .replace('name: gate,', 'name: gate, ha: {},')
+        .replace(/]$/, ', { when: pve2 goes down, guest: 110, does: fails-in-ha }]'),
+    );
+    assert.deepEqual(result.problems, []);
+    assert.match(findFirstPause(result), advice);
+  });
+
 test('names the server of a storage of an unknown type', async () => {
   const result = await runWithOperator(`storages: { tank: { type: custom, shared: true, served-by: 110 } }
 guests:

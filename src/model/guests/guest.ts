@@ -240,6 +240,15 @@ export function formatClearHaErrorHint(sid: string): RichText {
   return rich`${cmd`ha-manager set ${posixQuote(sid)} --state disabled`} (this stops the guest), and once the error has cleared: ${cmd`ha-manager set ${posixQuote(sid)} --state started`}`;
 }
 
+/** Returns the commands that start a stopped guest. Proxmox VE refuses a plain start while the guest's HA service is in the error state. */
+export function formatGuestStartCommands(
+  guest: Pick<GuestFacts, 'kind' | 'vmid'> & { readonly ha?: Pick<GuestHaState, 'crmState'> },
+): RichText {
+  return guest.ha?.crmState === 'error'
+    ? formatClearHaErrorHint(getHaServiceId(guest))
+    : cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`;
+}
+
 /** Returns true if the guest's status is known and it is not stopped. A paused guest counts as running. */
 export function isKnownToBeRunning({ status }: GuestFacts): boolean {
   return status.known && status.value.kind !== 'stopped';

@@ -1,14 +1,15 @@
 /** Advises on a shared storage that no node can reach. Its cause is on none of the nodes that report it. */
 import { guestToMachineIdentity, listStoragesProvidedByMachine } from '../../../../gates/disruption/dependencies.ts';
 import { listServersOfStorage, type ClusterState, type StorageFacts } from '../../../../model/cluster/cluster-state.ts';
-import { formatGuestTitle, getGuestCliTool, type GuestKind } from '../../../../model/guests/guest.ts';
-import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
+import { formatGuestStartCommands, formatGuestTitle, type GuestHaState, type GuestKind } from '../../../../model/guests/guest.ts';
+import { joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 interface GuestStatus {
   readonly kind: GuestKind;
   readonly vmid: number;
   readonly name: string;
   readonly node: string;
+  readonly ha?: Pick<GuestHaState, 'crmState'>;
 }
 
 export interface StorageOutage {
@@ -31,7 +32,7 @@ export function explainStorageOutage(
   );
   const starts = stoppedProviders.map(
     (guest) =>
-      rich`storage ${storage} needs ${formatGuestTitle(guest)}, which is stopped: run ${cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`} on ${guest.node}`,
+      rich`storage ${storage} needs ${formatGuestTitle(guest)}, which is stopped: run ${formatGuestStartCommands(guest)} on ${guest.node}`,
   );
   if (starts.length > 0) return { advice: joinText(starts, '; '), stoppedProviders };
   const server = listServersOfStorage(storage, cluster).join(', ');

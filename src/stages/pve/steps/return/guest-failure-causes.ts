@@ -5,7 +5,7 @@ import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../../
 import { listUpdates } from '../../../../gates/canaries/canary-results.ts';
 import { guestToMachineIdentity, needsMachineForStorage } from '../../../../gates/disruption/dependencies.ts';
 import type { FailedGuest } from '../../../../model/kernels/canary-record.ts';
-import { formatGuestTitle, getGuestCliTool, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { formatGuestStartCommands, formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { guestKinds, isGuestRuntimePackage } from '../../../../model/packages/guest-runtime.ts';
 import { buildNodeStepId } from '../../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
@@ -38,7 +38,7 @@ export async function blameStoppedStorageProviders(pause: PauseError, node: stri
     (guest) => guest.node !== node && guestsDown.some((vmid) => isNeededBy(vmid)(guest)),
   );
   if (!explainsAll(stopped)) return undefined;
-  const starts = stopped.map(({ node: host, kind, vmid }) => rich`on ${host}: ${cmd`${getGuestCliTool(kind)} start ${vmid}`}`);
+  const starts = stopped.map((guest) => rich`on ${guest.node}: ${formatGuestStartCommands(guest)}`);
   return new PauseError(pause.code, {
     ...pause.reason,
     evidence: [evidence, ...stopped.map((guest) => `the storage needs ${formatGuestTitle(guest)}, which is stopped`)].join('; '),

@@ -48,6 +48,8 @@ import { explainStorageOutage, type StorageOutage } from '../../preflight-checks
 import { listNodesWithout } from '../../../../config/node-settings.ts';
 import { resolveKernelLog } from '../../discovery/kernels/kernel-log.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
+import type { HaFacts } from '../../../../model/cluster/cluster-state.ts';
+import { getHaServiceId } from '../../../../model/guests/guest.ts';
 import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 const defaultAdvice = rich`fix the problems listed above, then: ${cmd`proxroll resume`}`;
@@ -121,7 +123,9 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
     const logged = kernelLog ?? verdict.warnings.find(({ area }) => area === 'kernel-log');
     const evidence = [...problems, ...(logged === undefined ? [] : [logged.headline])].join('; ');
-    const outages = open.flatMap((problem) => (storages.includes(problem) ? (findOutage(problem, clusterView, context) ?? []) : []));
+    const outages = open.flatMap((problem) =>
+      storages.includes(problem) ? (findOutage(problem, clusterView, ha.services, context) ?? []) : [],
+    );
     const isCausedElsewhere = outages.filter((outage) => isProvidedByOtherNode(outage, step.machine)).length === open.length;
     (context.perRun.nodesAwaitingStoppedGuests ??= new Set())[isCausedElsewhere ? 'add' : 'delete'](step.machine);
     const nodeRepair =
@@ -179,12 +183,22 @@ function describeDifferences(verdict: NodeHealthVerdict, accepted: readonly Reco
   return accepted.length === 0 ? undefined : `accepted: ${accepted.map(({ headline }) => headline).join('; ')}`;
 }
 
+type HaServices = Extract<HaFacts, { kind: 'used' }>['services'];
+
 /** Explains a missing storage if no node reaches it. */
-function findOutage({ key }: RecoveryProblem, { resources }: ClusterCheckResult, context: RunContext): StorageOutage | undefined {
+function findOutage(
+  { key }: RecoveryProblem,
+  { resources }: ClusterCheckResult,
+  services: HaServices,
+  context: RunContext,
+): StorageOutage | undefined {
   const [storage] = key?.names ?? [];
   if (storage === undefined || !resources.known) return undefined;
   const { storages, guests } = resources.value;
-  const stopped = guests.flatMap(({ name = '', ...guest }) => (guest.status === 'stopped' ? [{ ...guest, name }] : []));
+  const stopped = guests.flatMap(({ name = '', ...guest }) => {
+    const service = services.find(({ sid }) => sid === getHaServiceId(guest));
+    return guest.status === 'stopped' ? [{ ...guest, name, ...(service && { ha: { crmState: service.state } }) }] : [];
+  });
   return explainStorageOutage(storage, storages, stopped, context.getClusterState());
 }
 
@@ -385,13 +399,14 @@ async function reportStoppedOnbootGuests(
 async function checkHaRecovery(
   node: string,
   context: RunContext,
-): Promise<{ readonly problems: readonly string[]; readonly advice?: RichText }> {
+): Promise<{ readonly problems: readonly string[]; readonly services: HaServices; readonly advice?: RichText }> {
   const { ha } = context.getClusterState();
-  if (!ha.known || ha.value.kind === 'unused') return { problems: [] };
+  if (!ha.known || ha.value.kind === 'unused') return { problems: [], services: [] };
   const now = await readHaManagerFacts(getLocalShell(context), context.runtime.ports.clock.now());
   const advice = findHaRecoveryAdvice(node, now);
   return {
     problems: listHaRecoveryProblems(node, now, isLrmBlocked(node, context.state().temporaryChanges)),
+    services: now.kind === 'unused' ? [] : now.services,
     ...(advice === undefined ? {} : { advice }),
   };
 }

@@ -28,6 +28,11 @@ testFindings('storages', [
     build([lost('pve1')], [nas, { ...nas, vmid: 111, kind: 'lxc' }]),
     /qm start 110 on pve3; storage nfs needs ct 111 .* pct start 111 on pve3$/,
   ],
+  [
+    'advises clearing the HA error that would refuse the start',
+    build([lost('pve1')], [{ ...nas, ha: { requested: 'started', crmState: 'error' } }]),
+    /which is stopped: run ha-manager set vm:110 --state disabled .* ha-manager set vm:110 --state started on pve3$/,
+  ],
   ['points to the server if it is running', build(everywhere, [guest(110)]), checkServer, checkServer],
   [
     'does not call a server stopped whose status is unknown',
