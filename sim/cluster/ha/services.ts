@@ -334,6 +334,8 @@ export class SimHaServices {
   #recover(service: SimHaService): void {
     const target = chooseHaNode(service, this.#view, { mayStay: true });
     if (target === undefined) return;
+    // The guest of a hung node still counts as up, but only its disks reach the target.
+    this.#world.guests.halt(service.guest, 'power-loss');
     service.guest.lock = undefined;
     service.guest.node = target;
     service.node = target;

@@ -319,3 +319,11 @@ test('the HA manager gives up a move whose guest is no longer on its node', asyn
   assert.match((await run('pve1', 'ha-manager status')).stdout, /service vm:102 \(pve2, error\)/);
   assert.deepEqual([world.guest(102).node, world.guest(102).status], [target, 'running']);
 });
+
+test('a guest that HA recovers from a hung node is stopped there first', async () => {
+  const { world, clock } = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve2', ha: {} } } });
+  world.hang('pve2', true);
+  await clock.drive(clock.sleep(300 * s), 600 * s);
+  const { up, node, interruptions } = world.guest(101);
+  assert.deepEqual([up, node, interruptions.map(({ cause }) => cause)], [true, 'pve1', ['power-loss']]);
+});
