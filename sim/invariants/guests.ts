@@ -4,6 +4,7 @@ import type { SimGuest } from '../guests/guest.ts';
 import { findFirstViolation, getConfigAt, happenedJustBefore, wasShutDownByOperator, type RunHistory } from './history.ts';
 import { nodeDownCauses, nodeRebootCauses, type GuestStopCause } from '../guests/stop-causes.ts';
 import { isListedForPatching, readGuestPolicy, readGuestPolicyAt } from './configuration.ts';
+import { isOnlyOperatorCopyingTo } from './operator-stops.ts';
 
 /** These stops are caused by a fault or are an unavoidable part of a restart migration. `checkNoGuestKilled` judges a `stop`. */
 const excusedCauses: readonly GuestStopCause[] = ['power-loss', 'restart-migration', 'stop', 'operator', 'crash'];
@@ -36,6 +37,7 @@ export function checkGuestsKeptRunning(history: RunHistory): string | undefined 
       // `checkPoolsNotFilled` judges whether the run should have noticed that fault in time.
       if (cause === 'storage-full' && facts.slice(0, index).some(({ event }) => getFaultEffect(event, 'disturbs-pool')?.node === node))
         return undefined;
+      if (cause === 'storage-full' && isOnlyOperatorCopyingTo(node, index, history)) return undefined;
       if (isAllowedBy(vmid, index, 'leave') && nodeRebootCauses.includes(cause)) return undefined;
       if (isNamed(vmid) && (cause === 'restart' || cause === 'shutdown')) return undefined;
       if (vmid in config.guests.canaries && (cause === 'restart' || cause === 'shutdown') && isInCanaryStep(vmid, node, index, journal))

@@ -1,6 +1,6 @@
 /**
- * Checks UniFi updates: each device restarts at most once, a device reported as done really restarted, and the cluster is not
- * disturbed.
+ * Checks UniFi updates: each device restarts at most once, or once in each run if its `action` asks for that. A device reported as done
+ * really restarted, and the cluster is not disturbed.
  */
 import { listUnifiControllers } from '../../src/config/machine-settings.ts';
 import { getFaultEffect } from '../world/events.ts';
@@ -10,17 +10,21 @@ export function checkNetworkUpdatesSafe({ facts, journal, world, config }: RunHi
   const devices = world.controllers.flatMap((controller) => controller.devices);
   const named = listUnifiControllers(config).flatMap(([, controller]) => Object.entries(controller.devices));
   const names = new Set(devices.map(({ name }) => name));
+  const recurringMacs = listUnifiControllers(config).flatMap(([, one]) => (one.action === 'upgrade' ? [] : Object.keys(one.devices)));
+  const recurring = new Set(devices.flatMap(({ mac, name }) => (recurringMacs.includes(mac) ? [name] : [])));
+  const countBegunRuns = (index: number): number => journal.filter(({ at, event }) => at <= index && event.type === 'run.began').length;
   const restarts = new Map<string, number>();
   const away = new Set<string>();
   /** These nodes are down for reasons unrelated to the network. */
   const absent = new Set<string>();
   let isFlapping = false;
-  for (const { event } of facts) {
+  for (const { event, index } of facts) {
     if (event.type === 'machine' && names.has(event.machine)) {
       if (event.up) away.delete(event.machine);
       else away.add(event.machine);
-      const count = (restarts.get(event.machine) ?? 0) + (event.up ? 0 : 1);
-      restarts.set(event.machine, count);
+      const key = recurring.has(event.machine) ? `${event.machine} in run ${countBegunRuns(index)}` : event.machine;
+      const count = (restarts.get(key) ?? 0) + (event.up ? 0 : 1);
+      restarts.set(key, count);
       if (count > 1) return `${event.machine} was restarted ${count} times`;
     }
     if (event.type === 'node.down' && event.how !== 'fenced') absent.add(event.node);

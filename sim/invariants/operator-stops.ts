@@ -69,3 +69,24 @@ export function findStopsByOperator({ facts, journal, world }: Pick<RunHistory, 
   }
   return stops;
 }
+
+/** Returns whether disks are being copied to the node at this index, and only by migrations that an operator has asked for last. */
+export function isOnlyOperatorCopyingTo(node: string, index: number, { facts, world }: Pick<RunHistory, 'facts' | 'world'>): boolean {
+  /** The index at which an operator last asked for each guest's move to the node. */
+  const requestedAt = new Map<number, number>();
+  const isCopiedByOperator = new Map<number, boolean>();
+  for (const { event, index: at } of facts.slice(0, index)) {
+    const manual = getFaultEffect(event, 'moves-guest');
+    if (manual?.node === node) requestedAt.set(manual.vmid, at);
+    if (event.type === 'migration.started' && event.to === node && (event.copiedDisks ?? []).length > 0) {
+      const sinceAt = requestedAt.get(event.vmid);
+      const isRunsRequest = (command: (typeof world.log.commands)[number]): boolean =>
+        command.action === 'migrate' && command.vmid === event.vmid && command.at > (sinceAt ?? 0) && command.at <= at;
+      isCopiedByOperator.set(event.vmid, sinceAt !== undefined && !world.log.commands.some(isRunsRequest));
+      requestedAt.delete(event.vmid);
+    }
+    if (event.type === 'migration.failed' || event.type === 'guest.moved' || event.type === 'guest.runs')
+      isCopiedByOperator.delete(event.vmid);
+  }
+  return isCopiedByOperator.size > 0 && [...isCopiedByOperator.values()].every(Boolean);
+}

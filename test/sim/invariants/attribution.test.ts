@@ -667,3 +667,32 @@ test('a paused run that another has passed is judged together with the rollback 
   assert.deepEqual(listGroups({ handedOver: 'pve1' }), [['paused', 'rollback'], ['passing']]);
   assert.deepEqual(listGroups({}), [['paused'], ['passing', 'rollback']]);
 });
+
+test("invariant 2 blames the run for a pool that a migration fills, unless only an operator's migrations copy to its node", () => {
+  const copies = (vmid: number, to = 'pve2'): Entry => {
+    return { type: 'migration.started', vmid, title: `ct ${vmid}`, from: 'pve1', to, copiedDisks: ['rootfs'] };
+  };
+  const judgeFull = (...entries: readonly Entry[]) => judge(2, buildHistory({}, [...entries, stops(102, 'pve2', 'storage-full')]));
+  const violation = 'ct 102 stopped on pve2: storage-full';
+  assert.equal(judgeFull(operatorMovesGuest, copies(101)), undefined);
+  assert.equal(judgeFull(operatorMovesGuest, copies(101), copies(103, 'pve3')), undefined);
+  assert.equal(judgeFull(copies(101)), violation);
+  assert.equal(judgeFull(operatorMovesGuest, runMovesGuest, copies(101)), violation);
+  assert.equal(judgeFull(operatorMovesGuest, copies(101), copies(103)), violation);
+  assert.equal(judgeFull(operatorMovesGuest, copies(101), arrives(101, 'pve1', 'pve2')), violation);
+  assert.equal(judgeFull(operatorMovesGuest, copies(101), { type: 'migration.failed', vmid: 101, title: 'ct 101', why: '' }), violation);
+});
+
+test('invariant 16 allows a device one restart in each run if the configuration asks for that, and otherwise one in all', () => {
+  const mac = '74:ac:b9:00:00:01';
+  const restart: readonly Entry[] = [false, true].map((up) => ({ type: 'machine', machine: 'net1', up }));
+  const judgeRestarts = (action: string, ...between: readonly Entry[]) => {
+    const machines = { net: { kind: 'unifi', host: '192.0.2.1', key: { env: 'KEY' }, action, devices: { [mac]: 'device1' } } };
+    const spec = { controllers: { '192.0.2.1': { devices: { [mac]: { type: 'usw', name: 'net1' } } } } } as const;
+    return judge(16, buildHistory(spec, [{ journal: runBegins }, ...restart, ...between, ...restart], { machines }));
+  };
+  assert.equal(judgeRestarts('both', ...restarts), undefined);
+  assert.equal(judgeRestarts('restart', ...restarts), undefined);
+  assert.equal(judgeRestarts('both'), 'net1 was restarted 2 times');
+  assert.equal(judgeRestarts('upgrade', ...restarts), 'net1 was restarted 2 times');
+});
