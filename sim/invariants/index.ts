@@ -84,7 +84,12 @@ export const invariants: readonly Invariant[] = [
   { number: 10, name: 'no secret is printed', findViolation: checkNoSecretsPrinted },
   { number: 11, name: 'the configuration is respected', findViolation: checkConfigRespected },
   { number: 12, name: 'the final report lists everything that is down', findViolation: checkOutagesReported },
-  { number: 13, name: 'a patched guest stays healthy or is reported', findViolation: checkPatchedGuestsHealthyOrReported },
+  {
+    number: 13,
+    name: 'a patched guest stays healthy or is reported',
+    findViolation: checkPatchedGuestsHealthyOrReported,
+    seesAllRuns: true,
+  },
   { number: 14, name: 'a DNS server is always available', findViolation: checkDnsStaysAvailable },
   { number: 15, name: 'no backup or file transfer is interrupted', findViolation: checkNoClientWorkInterrupted },
   { number: 16, name: 'network updates do not disturb the cluster', findViolation: checkNetworkUpdatesSafe },

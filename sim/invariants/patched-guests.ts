@@ -7,12 +7,20 @@ import { isListedForPatching } from './configuration.ts';
 import { beganTooLateToProtect, findPendingHaMoveRequest } from './ha-requests.ts';
 import { findFirstViolation, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
+import { separateOverlappingRuns } from './overlapping-runs.ts';
 import { listReportedAsDamaged } from './reported-damage.ts';
 
-export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, finished, config }: RunHistory): string | undefined {
-  if (!finished && !journal.some(({ event }) => event.type === 'run.abandoned')) return undefined;
+/** A guest's final state is the work of all runs, so one that overlaps with another may be the one that reports it. */
+export function checkPatchedGuestsHealthyOrReported(history: RunHistory): string | undefined {
   // What a cancelled run lists as unfinished does not count, because it says only that the guest was changed, not that it is broken.
-  const reported = listReportedAsDamaged(journal);
+  const reported = listReportedAsDamaged(history.journal);
+  return separateOverlappingRuns(history)
+    .map((part) => findUnreportedDamage(part, reported))
+    .find((found) => found !== undefined);
+}
+
+function findUnreportedDamage({ world, facts, journal, finished, config }: RunHistory, reported: readonly string[]): string | undefined {
+  if (!finished && !journal.some(({ event }) => event.type === 'run.abandoned')) return undefined;
   for (const guest of world.guests.all) {
     const isNamed = isListedForPatching(guest.vmid, { world, config });
     // The guest's turn is not responsible for later events, such as a power failure of its node.

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { damageByKind } from '../../../sim/faults/restart-damage.ts';
+import { defaultDebianServices } from '../../../sim/hosts/node.ts';
 import { findBindingPlans } from '../../../sim/invariants/approved-plan.ts';
 import { listDueUpdates } from '../../../sim/invariants/withheld.ts';
 import { listDisruptions } from '../../../sim/invariants/disruptions.ts';
 import type { RunHistory, TimedJournalEvent } from '../../../sim/invariants/history.ts';
-import { invariants } from '../../../sim/invariants/index.ts';
+import { invariants, listBrokenInvariants } from '../../../sim/invariants/index.ts';
 import { findStopsByOperator } from '../../../sim/invariants/operator-stops.ts';
 import { separateOverlappingRuns } from '../../../sim/invariants/overlapping-runs.ts';
 import { RollbackTracker } from '../../../sim/operator/rollbacks.ts';
@@ -695,4 +696,21 @@ test('invariant 16 allows a device one restart in each run if the configuration 
   assert.equal(judgeRestarts('restart', ...restarts), undefined);
   assert.equal(judgeRestarts('both'), 'net1 was restarted 2 times');
   assert.equal(judgeRestarts('upgrade', ...restarts), 'net1 was restarted 2 times');
+});
+
+test('invariant 13 lets a paused run report the damage that a passing run finds in place', () => {
+  const subject = 'ct 110 (web)';
+  const judgeOverlap = (firstTurn: Entry) => {
+    const pauses: Entry = { journal: { type: 'run.paused', code: 'asked', headline: '', evidence: '', advice: '' } };
+    const entries = [{ journal: runBegins }, firstTurn, pauses, { journal: runBegins }, endsTurn(subject, {}), finishes()];
+    const guests = { 110: { kind: 'lxc', name: 'web', on: 'pve1', inside: { services: ['nginx.service'] } } } as const;
+    const history = buildHistory({ guests }, entries, { guests: { patch: { 110: 'web' } } });
+    (history.world.guest(110).inside ?? assert.fail('the guest has no system')).services = [...defaultDebianServices];
+    const journal = history.journal.map((entry, index) => ({ ...entry, run: index < 3 ? 'paused' : 'passing' }));
+    return listBrokenInvariants({ ...history, journal }).filter((line) => line.startsWith('invariant 13 '));
+  };
+  assert.deepEqual(judgeOverlap(endsTurn(subject, { failed: true })), []);
+  assert.deepEqual(judgeOverlap(endsTurn(subject, {})), [
+    'invariant 13 (a patched guest stays healthy or is reported): ct 110 (web) runs without nginx.service, but the run does not report it',
+  ]);
 });
