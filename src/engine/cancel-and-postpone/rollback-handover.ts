@@ -70,9 +70,13 @@ export function listChangesToHandOver(run: ReplacedRunState, rollback: Pick<Roll
 export function listBaselinesToHandOver(
   { baselines }: Pick<RunState, 'baselines'>,
   inherited: readonly TemporaryChange[],
-  node: string,
+  { node, haLocations = {} }: Pick<Rollback, 'node' | 'haLocations'>,
 ): RunState['baselines'][number]['guests'] {
-  const vmids = new Set(inherited.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
+  // A guest that HA maintenance has moved has no change of its own.
+  const vmids = new Set([
+    ...inherited.flatMap((change) => ('vmid' in change ? [change.vmid] : [])),
+    ...Object.keys(haLocations).map(Number),
+  ]);
   return baselines.flatMap(({ turn, guests }) => (turn === node ? guests.filter(({ vmid }) => vmids.has(vmid)) : []));
 }
 

@@ -99,7 +99,7 @@ export async function beginRunAfterHandover(
   const { inherited: _predicted, ...rest } = resolved;
   const inherited = listChangesToHandOver(replaced, resolved);
   const openShutdowns = replaced.temporaryChanges.filter((change) => isReportedAsStopping(change) && !inherited.includes(change));
-  const guestBaselines = listBaselinesToHandOver(replaced, inherited, resolved.node);
+  const guestBaselines = listBaselinesToHandOver(replaced, inherited, resolved);
   const rollback = {
     ...rest,
     ...(inherited.length === 0 ? {} : { inherited }),

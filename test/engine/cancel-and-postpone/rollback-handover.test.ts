@@ -144,5 +144,6 @@ test('hands over what worked in the guests that the rollback has to bring back',
     { turn: 'pve3', guests: [{ ...probed(102), probes: [] }] },
     { turn: 'pve2', guests: [probed(102), probed(103)] },
   ];
-  assert.deepEqual(listBaselinesToHandOver({ baselines }, [maintenance, moved], 'pve2'), [probed(102)]);
+  assert.deepEqual(listBaselinesToHandOver({ baselines }, [maintenance, moved], { node: 'pve2' }), [probed(102)]);
+  assert.deepEqual(listBaselinesToHandOver({ baselines }, [maintenance], { node: 'pve2', haLocations: { 103: 'pve1' } }), [probed(103)]);
 });
