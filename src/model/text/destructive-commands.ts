@@ -13,6 +13,7 @@ const destructiveCommands: readonly string[] = [
   'proxmox-boot-tool format',
   'zfs (?:destroy|rollback)',
   'lvremove',
+  'btrfs subvolume delete',
   // Files in /run do not outlast a reboot anyway.
   'rm(?! -f /run/[^\\s;]+(?:;|$))',
 ];

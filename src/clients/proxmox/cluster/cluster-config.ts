@@ -33,6 +33,8 @@ export interface ClusterConfig extends HaConfig, StorageServerConfig {
   readonly thinPools: readonly { readonly storage: string; readonly name: string }[];
   /** The dataset that holds the volumes of each local ZFS storage, such as `rpool/data`. */
   readonly zfsPools: readonly { readonly storage: string; readonly name: string }[];
+  /** The folder that holds the volumes of each Btrfs storage. */
+  readonly btrfsFolders: readonly { readonly storage: string; readonly path: string }[];
   /** The storages that keep each snapshot as a volume of its own. With `saferemove`, a removed volume keeps its space until it is wiped. */
   readonly volumeChains: readonly { readonly storage: string; readonly wipesRemovedVolumes: boolean }[];
   /** Maps each storage name to its snippets folder. */
@@ -81,6 +83,7 @@ export const clusterConfigQuery: Query<ClusterConfig> = configFilesQuery(configF
     mappedFolders: sections('mapping/directory.cfg').flatMap(parseMappedFolders),
     thinPools: sections('storage.cfg').flatMap(parseThinPool),
     zfsPools: sections('storage.cfg').flatMap(parseZfsPool),
+    btrfsFolders: sections('storage.cfg').flatMap(parseBtrfsFolder),
     volumeChains: sections('storage.cfg').flatMap(parseVolumeChain),
     snippetFolders: findSnippetFolders(sections('storage.cfg')),
     ...omitUndefined({ storages, crs, migrationNetwork }),
@@ -162,18 +165,26 @@ function parseStorages(sections: readonly Section[]): readonly StorageConfig[] |
 
 const defaultLocalStorage: Section = { type: 'dir', id: 'local', keys: [['content', 'backup,images,iso,rootdir,snippets,vztmpl']] };
 
-/**
- * Maps each storage to its snippets folder. The storage `local` exists even if storage.cfg omits it, and network shares have a default path
- * (`get_subdir` and the plugins of pve-storage).
- */
+/** The storage `local` exists even if storage.cfg omits it. */
 function findSnippetFolders(storages: readonly Section[]): ClusterConfig['snippetFolders'] {
   const folders = storages.flatMap((storage) => {
-    const isMounted = /^(nfs|cifs|cephfs|glusterfs)$/.test(storage.type);
-    const path = getValue(storage, 'path') ?? (isMounted ? `/mnt/pve/${storage.id}` : undefined);
-    const customDir = /(?:^|,)\s*snippets=([^,]+)/.exec(getValue(storage, 'content-dirs') ?? '')?.[1];
-    return path === undefined ? [] : [[storage.id, `${path.replace(/(?<!\/)\/+$/, '')}/${customDir ?? 'snippets'}`] as const];
+    const folder = findContentFolder(storage, 'snippets');
+    return folder === undefined ? [] : [[storage.id, folder] as const];
   });
   return { local: '/var/lib/vz/snippets', ...Object.fromEntries(folders) };
+}
+
+/** Network shares have a default path. Source: `get_subdir` and the plugins of pve-storage. */
+function findContentFolder(storage: Section, content: 'snippets' | 'images'): string | undefined {
+  const isMounted = /^(nfs|cifs|cephfs|glusterfs)$/.test(storage.type);
+  const path = getValue(storage, 'path') ?? (isMounted ? `/mnt/pve/${storage.id}` : undefined);
+  const customDir = new RegExp(`(?:^|,)\\s*${content}=([^,]+)`).exec(getValue(storage, 'content-dirs') ?? '')?.[1];
+  return path === undefined ? undefined : `${path.replace(/(?<!\/)\/+$/, '')}/${customDir ?? content}`;
+}
+
+function parseBtrfsFolder(storage: Section): ClusterConfig['btrfsFolders'] {
+  const path = storage.type === 'btrfs' ? findContentFolder(storage, 'images') : undefined;
+  return path === undefined ? [] : [{ storage: storage.id, path }];
 }
 
 function parseStorageFolder(storage: Section): ClusterConfig['storageFolders'] {

@@ -7,19 +7,19 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { describeCopy, isSavedState, type CopyCheck } from '../../../model/records/guest-copy.ts';
 import type { Cause } from '../../../model/run/cause.ts';
-import { getThinSnapshotVolume } from '../../../model/storage/thin-pool.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { formatContainerRestore } from '../backup/restore-advice.ts';
 import { vmConnectionKeysQuery } from '../clients/vm-connections.ts';
 import { describeCopyRoom } from '../storage/copy-room.ts';
-import { findGuest, getVolumeName, listGuestStorages, readPoolName, type GuestStorage } from '../storage/read-pools.ts';
+import { findGuest, listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getSaveKind } from '../../../model/copies/saves.ts';
 import type { Shell } from '../../../ports/shell.ts';
 import { getZfsSaveBase } from '../../../model/guests/zfs-save.ts';
+import { planThinRetrieval } from './thin-retrieval.ts';
 import { planZfsContainerRetrieval, planZfsVmRetrieval } from './zfs-retrieval.ts';
 
 export function findSavedState(title: string, { run, copyChecks = [] }: RunState): CopyCheck | undefined {
@@ -97,10 +97,14 @@ function planRetrieval(save: NamedSave, guest: SavedGuest, site: RetrievalSite):
 
 function planZfsRetrieval({ name, zfs }: NamedSave, guest: SavedGuest): Retrieval {
   if (zfs === undefined) throw new Error(`${name} is no save on ZFS`);
-  const folder = `/mnt/saved-${guest.vmid}`;
+  const folder = getMountFolder(guest);
   return guest.kind === 'qemu'
     ? { purpose: 'to get it as a new VM without a network, which is safe to start', isThin: true, ...planZfsVmRetrieval(name, zfs, guest) }
     : { purpose: `to read its files in ${folder}`, isThin: true, ...planZfsContainerRetrieval(name, zfs, guest, folder) };
+}
+
+function getMountFolder({ vmid }: SavedGuest): string {
+  return `/mnt/saved-${vmid}`;
 }
 
 function getOwnShell({ cluster, shell }: RetrievalSite): HostShell {
@@ -148,8 +152,9 @@ export function formatLinkProtection(folder: string): RichText {
 }
 
 async function planContainerRetrieval(guest: SavedGuest, name: string, isBackup: boolean, site: RetrievalSite): Promise<Retrieval> {
-  const thin = isBackup ? undefined : await planThinRetrieval(guest, name, site);
-  if (thin !== undefined) return thin;
+  const folder = getMountFolder(guest);
+  const thin = isBackup ? undefined : await planThinRetrieval(name, guest.vmid, listStorages(guest, site), folder);
+  if (thin !== undefined) return { purpose: `to read its files in ${folder}`, isThin: true, ...thin };
   const creation = isBackup
     ? await formatContainerRestore(name, guest.facts, getOwnShell(site))
     : cmd`pct clone ${guest.vmid} NEW_VMID --snapname ${posixQuote(name)} --full 1`;
@@ -164,25 +169,4 @@ async function planContainerRetrieval(guest: SavedGuest, name: string, isBackup:
     cleanUpReason: ', and before a backup job meets that mounted copy',
     cleanUp: [cmd`pct unmount NEW_VMID`, cmd`pct destroy NEW_VMID`],
   };
-}
-
-/** Unlike a full clone, a thin one takes no space. It is writable, so that ext4 and a database can replay their journals. */
-async function planThinRetrieval(guest: SavedGuest, snapshot: string, site: RetrievalSite): Promise<Retrieval | undefined> {
-  const folder = `/mnt/saved-${guest.vmid}`;
-  const [commands, cleanUp]: [RichText[], RichText[]] = [[], []];
-  for (const storage of listStorages(guest, site)) {
-    const pool = await readPoolName(storage, 'thinPools');
-    if (!pool.known) return undefined;
-    const [group = ''] = pool.value.split('/');
-    for (const volume of storage.volumes) {
-      const { snapshotPath } = getThinSnapshotVolume(`${group}/${getVolumeName(volume)}`, snapshot);
-      const [clone, target] = [`saved-${guest.vmid}-${volume.key}`, posixQuote(`${folder}/${volume.key}`)];
-      commands.push(
-        cmd`lvcreate -kn -prw -n ${posixQuote(clone)} -s ${posixQuote(snapshotPath)}`,
-        cmd`mount --mkdir -o nosuid,nodev,nosymfollow ${posixQuote(`/dev/${group}/${clone}`)} ${target}`,
-      );
-      cleanUp.push(cmd`umount ${target}`, cmd`lvremove -y ${posixQuote(`${group}/${clone}`)}`);
-    }
-  }
-  return commands.length === 0 ? undefined : { purpose: `to read its files in ${folder}`, isThin: true, commands, cleanUp };
 }
