@@ -4,7 +4,7 @@ import { readJson } from '../json/json-type.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { diffPlans, computePlanDigest } from '../../model/plan/plan-digest.ts';
-import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
+import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
@@ -72,7 +72,7 @@ interface PlanOptions extends NodeAndStageFilterOptions {
   readonly json?: true;
 }
 
-const unrefreshedListsNote = 'The package lists were not refreshed, so a machine with nothing to do may have updates.';
+const unrefreshedListsNote = 'The package lists were not refreshed, so more updates may be pending.';
 
 async function showPlan(
   session: CliSession,
@@ -122,8 +122,7 @@ async function showPlan(
   else {
     if (changelogs !== undefined) session.print(formatPackageChangelogs(changelogs, session.textOptions()));
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
-    if (blocked && !isRefreshed && plan.skippedMachines.some(isSkippedAsUpToDate))
-      session.print(wrapText(unrefreshedListsNote, session.textOptions().width).join('\n'));
+    if (blocked && !isRefreshed) session.print(wrapText(unrefreshedListsNote, session.textOptions().width).join('\n'));
     const next = await describeNextScheduledRun(session, () => actions.readSchedules({ includesOnlySchedule: true }));
     printNextScheduledRun(session, next);
     const needsApproval = findSchedule(await session.config(), getScheduleName(plan))?.config.timer === 'approved-plans';
