@@ -143,11 +143,12 @@ function listPackages(record: WorldRecord, span: RunSpan): RunEffects['packages'
     for (const { name, to } of listPackagesChangedBy(command, facts)) if (to !== undefined) add(caused, command.machine, name);
   for (const { event } of facts.slice(span.from)) {
     if (event.type === 'package.changed' && event.to !== undefined) add(happened, event.node, event.name);
-    const guest = event.type === 'guest.went-back' ? record.world.guests.find(event.vmid) : undefined;
-    if (guest?.inside === undefined) continue;
-    caused.delete(guest.inside.name);
+    if (event.type !== 'guest.went-back') continue;
+    // The guest may have been deleted since, so only the log has its name.
+    for (const machine of caused.keys()) if (machine.replace(/ \(.*/, '') === event.title) caused.delete(machine);
+    const guest = record.world.guests.find(event.vmid);
     // The disks of a guest whose rollback has failed may be in either state.
-    if (guest.isFreshlyRolledBack) happened.delete(guest.inside.name);
+    if (guest?.inside !== undefined && guest.isFreshlyRolledBack) happened.delete(guest.inside.name);
   }
   return { caused, happened };
 }
