@@ -13,7 +13,7 @@ async function advise(settings: readonly string[]): Promise<readonly (readonly s
     volume('mp0', 'tank', { volume: 'tank:202/subvol-202-disk-1.subvol' }),
   ];
   const facts = guest(202, { kind: 'lxc', configFacts: { volumes } });
-  const save = { run: '20270109-1554-05a0', name: 'saved', state: 'kept' } as const;
+  const save = { run: '20270109-1554-05a0', name: 'saved', state: 'kept', atMs: 0 } as const;
   const { retrieval, cleanUp } = await adviseOnRetrieval(save, { ...facts, facts }, { cluster: standaloneNodeState(), shell });
   return [retrieval, cleanUp].map((text) => String(text).split('; '));
 }
