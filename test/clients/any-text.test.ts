@@ -51,7 +51,7 @@ const calls: Readonly<Record<string, Arguments>> = {
     (text) => [text],
   ),
   ...same(
-    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport lacksSnapshotSpace isSnapshotNeededByReplication wasDeletionRefusedForNow hasLostRaceForNode findBackupFailureCause didCommandFailBeforeTouchingGuest wasCommandRefusedByLock stripErrorPrefix',
+    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport lacksSnapshotSpace isSnapshotNeededByReplication wasDeletionRefusedForNow hasLostRaceForNode findBackupFailureCause didCommandFailBeforeTouchingGuest wasCommandRefusedByLock wasContainerRestartedOnSource stripErrorPrefix',
     (text) => [text],
   ),
   ...same('thinPoolOfDeviceQuery imageNamesQuery volumePathQuery', () => ['one']),
