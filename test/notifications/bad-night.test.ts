@@ -144,6 +144,19 @@ test('thirty broken guests make no longer a push, and the mail names them all', 
   );
 });
 
+test('a rollback of several updates says that security fixes are missing, and its reminder has one account of what follows', async () => {
+  const pending = ['wiki', 'libssl3', 'curl'].map((name) => ({ ...securityFix, name }));
+  const site = await passNight({ 104: buildContainer('wiki', { pending }) }, 'guests.patch: { wiki: { snapshot: true } }');
+  const { mail } = readLastMessage(site);
+  assert.match(mail, /That also removed security fixes, so you get a weekly reminder while one is missing\. Later runs search for the bad/);
+  assert.doesNotMatch(mail, /needs nothing from you/);
+  await site.program.clock.pass(7 * 86_400_000);
+  await site.program.calls(['updates', '--refresh']);
+  const reminder = readLastMessage(site).mail;
+  assert.match(reminder, /but lacks security fixes[^]*Later runs search for the bad package[^]*proxroll reject --lift --machine 104/);
+  assert.doesNotMatch(reminder, /next version|weekly reminder/);
+});
+
 test('a guest that works again wakes nobody, and its reminder gives the loss as a period', async () => {
   const site = await passNight({ 104: buildDoomedContainer('wiki') }, 'guests.patch: { wiki: { snapshot: true } }');
   const result = readLastMessage(site);

@@ -225,9 +225,13 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
       const wait = facts.application.isVersionKnown ? 'later runs wait for its next version' : 'later runs skip that application';
       return [{ text: `${wait}, and still install packages. To try again now, run`, command: `proxroll run ${vmid}` }, ...retrieval];
     }
-    if ((facts.rollback?.updateCount ?? 0) < 2)
+    if (!isSearchingForBadPackage(facts))
       return facts.missingFix === undefined ? [{ text: describeLeftOutUpdate(facts) }, ...details] : retrieval;
-    const text = `${needsNothing(problem) ? 'it needs nothing from you. Later' : 'later'} runs search for the bad package, which may take more rollbacks. To see the suspects, and name it if you know it, run`;
+    const reassurance =
+      facts.rollback?.hasSecurityFix === true
+        ? 'that also removed security fixes, so you get a weekly reminder while one is missing'
+        : 'it needs nothing from you';
+    const text = `${needsNothing(problem) ? `${reassurance}. Later` : 'later'} runs search for the bad package, which may take more rollbacks. To see the suspects, and name it if you know it, run`;
     return [{ text, command: `proxroll reject --machine ${vmid}` }, ...retrieval];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
@@ -245,6 +249,10 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   const wayBack = adviseWayBack(`${vmid}`, facts.wayBack, nowMs);
   const others = first.map((step) => (step.command === dismiss ? acceptance : step));
   return [{ ...wayBack, text: `check that it works. If it does not, ${wayBack.text}` }, ...others];
+}
+
+function isSearchingForBadPackage({ rollback }: ProblemFacts): boolean {
+  return (rollback?.updateCount ?? 0) > 1;
 }
 
 /** A guest that its owner has stopped comes back by itself only if it had ignored proxroll's shutdown. */
@@ -274,13 +282,10 @@ function addRetryAdvice(advice: readonly AdviceStep[], problem: MachineProblem):
       if (isTakenBack === true) return [...advice, { text: advice.length === 0 ? next : `otherwise, ${next}` }];
       const isNew = ({ command }: AdviceStep): boolean => command === undefined || advice.every((step) => step.command !== command);
       if (!worksAfterRollback(problem)) return [...advice, ...missingFix.steps.filter(isNew)];
-      return [
-        ...advice,
-        {
-          text: `${next} by themselves. If you have fixed the cause, let them try this one again`,
-          command: `proxroll reject --lift --machine ${target}`,
-        },
-      ];
+      const text = isSearchingForBadPackage(problem.facts ?? {})
+        ? 'if you have fixed the cause, let runs try all of those updates again'
+        : `${next} by themselves. If you have fixed the cause, let them try this one again`;
+      return [...advice, { text, command: `proxroll reject --lift --machine ${target}` }];
     }
     case 'problem':
       if (advice.some(({ command = '' }) => command.startsWith('proxroll run'))) return advice;
