@@ -13,13 +13,21 @@ import { listReportedAsDamaged } from './reported-damage.ts';
 /** A guest's final state is the work of all runs, so one that overlaps with another may be the one that reports it. */
 export function checkPatchedGuestsHealthyOrReported(history: RunHistory): string | undefined {
   // What a cancelled run lists as unfinished does not count, because it says only that the guest was changed, not that it is broken.
-  const reported = listReportedAsDamaged(history.journal);
   return separateOverlappingRuns(history)
-    .map((part) => findUnreportedDamage(part, reported))
+    .map((part) => findUnreportedDamage(part, (guest) => listReportedAsDamaged([...part.journal, ...listSinceLastUpdate(guest, history)])))
     .find((found) => found !== undefined);
 }
 
-function findUnreportedDamage({ world, facts, journal, finished, config }: RunHistory, reported: readonly string[]): string | undefined {
+/** Another run's report says nothing about the damage of a later update. */
+function listSinceLastUpdate({ inside }: SimGuest, { facts, journal }: RunHistory): RunHistory['journal'] {
+  const last = facts.filter(({ event }) => event.type === 'package.changed' && event.node === inside?.name).at(-1)?.index ?? -1;
+  return journal.filter(({ at }) => at > last);
+}
+
+function findUnreportedDamage(
+  { world, facts, journal, finished, config }: RunHistory,
+  listReported: (guest: SimGuest) => readonly string[],
+): string | undefined {
   if (!finished && !journal.some(({ event }) => event.type === 'run.abandoned')) return undefined;
   for (const guest of world.guests.all) {
     const isNamed = isListedForPatching(guest.vmid, { world, config });
@@ -30,7 +38,7 @@ function findUnreportedDamage({ world, facts, journal, finished, config }: RunHi
       .some(({ event }) => event.type === 'guest.runs' && event.vmid === guest.vmid && event.how === 'started');
     const what = isNamed && !isStartedLater ? findLostService(guest) : undefined;
     const isIntended = config.unattended_upgrades === 'remove' && what === 'runs without unattended-upgrades.service';
-    if (what !== undefined && !isIntended && !reported.includes(formatGuestTitle(guest)))
+    if (what !== undefined && !isIntended && !listReported(guest).includes(formatGuestTitle(guest)))
       return `${formatGuestTitle(guest)} ${what}, but the run does not report it`;
   }
   return undefined;

@@ -700,9 +700,9 @@ test('invariant 16 allows a device one restart in each run if the configuration 
 
 test('invariant 13 lets a paused run report the damage that a passing run finds in place', () => {
   const subject = 'ct 110 (web)';
-  const judgeOverlap = (firstTurn: Entry) => {
+  const judgeOverlap = (firstTurn: Entry, ...changes: readonly Entry[]) => {
     const pauses: Entry = { journal: { type: 'run.paused', code: 'asked', headline: '', evidence: '', advice: '' } };
-    const entries = [{ journal: runBegins }, firstTurn, pauses, { journal: runBegins }, endsTurn(subject, {}), finishes()];
+    const entries = [{ journal: runBegins }, firstTurn, pauses, { journal: runBegins }, ...changes, endsTurn(subject, {}), finishes()];
     const guests = { 110: { kind: 'lxc', name: 'web', on: 'pve1', inside: { services: ['nginx.service'] } } } as const;
     const history = buildHistory({ guests }, entries, { guests: { patch: { 110: 'web' } } });
     (history.world.guest(110).inside ?? assert.fail('the guest has no system')).services = [...defaultDebianServices];
@@ -710,7 +710,10 @@ test('invariant 13 lets a paused run report the damage that a passing run finds 
     return listBrokenInvariants({ ...history, journal }).filter((line) => line.startsWith('invariant 13 '));
   };
   assert.deepEqual(judgeOverlap(endsTurn(subject, { failed: true })), []);
-  assert.deepEqual(judgeOverlap(endsTurn(subject, {})), [
+  const unreported = [
     'invariant 13 (a patched guest stays healthy or is reported): ct 110 (web) runs without nginx.service, but the run does not report it',
-  ]);
+  ];
+  assert.deepEqual(judgeOverlap(endsTurn(subject, {})), unreported);
+  const laterUpdate: Entry = { type: 'package.changed', node: subject, name: 'nginx', to: '2' };
+  assert.deepEqual(judgeOverlap(endsTurn(subject, { failed: true }), laterUpdate), unreported);
 });
