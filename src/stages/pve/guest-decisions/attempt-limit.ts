@@ -1,5 +1,5 @@
 /** Limits the failed operations on one guest in one step, whichever decisions ask for them. */
-import { formatGuestTitle, getGuestCliTool } from '../../../model/guests/guest.ts';
+import { formatGuestStartCommands, formatGuestTitle } from '../../../model/guests/guest.ts';
 import { reportLostGuest, type GuestAction, type GuestDecision } from './actions.ts';
 import { formatLogHint, getAttempts, isLost, type Situation } from './situation.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
@@ -19,10 +19,10 @@ export function limitAttempts(decision: GuestDecision, situation: Situation): Gu
 
 function giveUpInstead(action: GuestAction, situation: Situation): readonly GuestAction[] | undefined {
   if (action.kind !== 'start-operation') return undefined;
-  const { vmid, kind, node } = action.guest;
+  const { vmid, node } = action.guest;
   const { failures } = getAttempts(situation, vmid);
   if (failures.length < maxPhases * situation.config.attempts.guest + spareAttempts || isLost(situation, vmid)) return undefined;
-  const remedy = rich`fix the cause, then on ${node}: ${cmd`${getGuestCliTool(kind)} start ${vmid}`}${formatLogHint(situation, vmid)}`;
+  const remedy = rich`fix the cause, then on ${node}: ${formatGuestStartCommands(action.guest)}${formatLogHint(situation, vmid)}`;
   return reportLostGuest(situation, vmid, {
     headline: `${formatGuestTitle(action.guest)} may be down on ${node}, because ${failures.length} attempts to move or start it have failed`,
     evidence: [...new Set(failures.map(({ to, why }) => `${to}: ${why}`))].slice(-3).join('; '),

@@ -7,7 +7,7 @@ import { guestStatusQuery } from '../../../../clients/proxmox/guests/qm-pct.ts';
 import { listActiveGuestMoves } from '../../../../engine/journal/run-state.ts';
 import { getHostShell, type RunContext } from '../../../../engine/context/run-context.ts';
 import { isTransientError } from '../../../../engine/errors/transient-errors.ts';
-import { formatGuestTitle, getGuestCliTool, getHaServiceId, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { formatGuestStartCommands, formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { type HealthProblem, toHealthProblem } from '../../../../model/health/health.ts';
 import { refreshClusterState } from '../../discovery/refresh.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
@@ -62,7 +62,7 @@ async function checkMovedGuest(guest: GuestFacts, context: RunContext): Promise<
       }),
     ];
   if (status.value.status.kind !== 'stopped') return [];
-  const start = rich`on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`}`;
+  const start = rich`on ${guest.node}: ${formatGuestStartCommands(guest)}`;
   return [
     toHealthProblem(subject, {
       code: 'guest.lost',

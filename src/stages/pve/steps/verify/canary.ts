@@ -21,7 +21,7 @@ import { isSameVersion, listUpdates } from '../../../../gates/canaries/canary-re
 import type { MachineDependency } from '../../../../gates/disruption/disruption.ts';
 import { guestToMachineIdentity, providesQuorumVote } from '../../../../gates/disruption/dependencies.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/guest-policies/evacuation-method.ts';
-import { formatUnlockCommand, getGuestCliTool, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { formatGuestStartCommands, formatUnlockCommand, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { buildNodeStepId, type CanaryStep } from '../../../../model/plan/step.ts';
 import { knownValue, type QueryResult } from '../../../../model/query-result.ts';
 import type { MachineBaseline } from '../../../../model/health/health.ts';
@@ -34,7 +34,7 @@ import { readGuestUptimeS } from '../../migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../../migration/round.ts';
 import { createFailurePause, createNotTriedPause, isCanaryAccepted, recordCanaryResult, type TrialObstacle } from './canary-pauses.ts';
 import { findWave } from '../../../../engine/journal/turn-waves.ts';
-import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
+import { rich } from '../../../../model/text/rich-text.ts';
 import { startWorkloadsInGuests } from '../../../../engine/health/start-workloads.ts';
 
 export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> = {
@@ -82,13 +82,10 @@ function findGuest({ canary }: CanaryStep, context: RunContext): GuestFacts | un
 /** The run itself may have shut the canary down for the reboot, and then failed to start it. */
 function describeStoppedCanary(step: CanaryStep, context: RunContext): TrialObstacle {
   const error = listMovesOfGuest(context.state(), step.canary.vmid).at(-1)?.targetError;
+  const start = rich`on ${step.machine}: ${formatGuestStartCommands(findGuest(step, context) ?? step.canary)}`;
   return error === undefined
-    ? { evidence: 'it has stopped since the plan was made', remedy: formatStartAdvice(step), isDown: true }
-    : { evidence: `the run could not start it: ${error}`, remedy: rich`fix the cause; ${formatStartAdvice(step)}`, isDown: true };
-}
-
-function formatStartAdvice({ machine: node, canary }: CanaryStep): RichText {
-  return rich`on ${node}: ${cmd`${getGuestCliTool(canary.kind)} start ${canary.vmid}`}`;
+    ? { evidence: 'it has stopped since the plan was made', remedy: start, isDown: true }
+    : { evidence: `the run could not start it: ${error}`, remedy: rich`fix the cause; ${start}`, isDown: true };
 }
 
 /** The disruption gate waits for a lock, so that the executor asks for requests and the window again afterwards. */
