@@ -1,0 +1,37 @@
+intent: After everything else certificates whose time runs out must be renewed where they are, and each name be asked what it shows; one with time left stays as it is
+world: three-nodes
+due: []
+guests:
+  '201': { kind: lxc, name: ca, on: pve2, inside: { authority: {} } }
+  '202':
+    kind: lxc
+    name: npm
+    on: pve1
+    inside:
+      services: [docker.service]
+      manager:
+        certificates:
+          home: { names: [npm.home.arpa, '*.home.arpa'], left: 480h }
+          public: { names: [www.example.org], provider: letsencrypt }
+        hosts: { npm.home.arpa: home, photos.home.arpa: home, www.example.org: public }
+  '203':
+    kind: lxc
+    name: web
+    on: pve3
+    inside:
+      services: [nginx.service]
+      tls: { certificate: /etc/nginx/web.crt, key: /etc/nginx/web.key, names: [web.home.arpa], left: 9000h }
+  '204':
+    kind: lxc
+    name: mail
+    on: pve3
+    inside:
+      services: [haproxy.service]
+      tls: { certificate: /etc/haproxy/certs/mail.pem, key: /etc/haproxy/certs/mail.pem, names: [mail.home.arpa], left: 24h }
+config:
+  certificates:
+    proxy: { names: [npm.home.arpa, '*.home.arpa'], ca: 201, npm: { vmid: 202, login: { user: proxroll@home.arpa, password: { env: NPM } } } }
+    web: { names: [web.home.arpa], ca: 201, files: { on: 203, certificate: /etc/nginx/web.crt, key: /etc/nginx/web.key, reload: [systemctl, reload, nginx] } }
+    mail: { names: [mail.home.arpa], ca: 201, files: { on: 204, certificate: /etc/haproxy/certs/mail.pem, key: /etc/haproxy/certs/mail.pem, reload: [systemctl, reload, haproxy] } }
+expect:
+  run: finished
