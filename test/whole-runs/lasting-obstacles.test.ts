@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readOpenProblems } from '../../src/engine/records/record-store.ts';
 import { TimerSite } from '../cli/timer-site.ts';
+import { publishPackages } from '../../sim/packages/apt.ts';
 import type { WorldSpec } from '../../sim/world/spec.ts';
 
 const due = { newKernel: '6.14.11-9-pve' };
@@ -63,6 +64,29 @@ test('a VM that ignores its shutdown is asked weekly, and the reboot is announce
   program.world.guest(120).shutdownMs = undefined;
   await passNight('04-19');
   assert.deepEqual(seen, [120, 'announced', 110]);
+});
+
+test('only the VM that has ignored its shutdown stops before the upgrade, and the others wait for the reboot', async () => {
+  const { program, passNight } = await makeSite('guests.policy: { win: shutdown, files: shutdown }', {
+    nodes: { pve1: {}, pve2: due, pve3: {} },
+    guests: {
+      110: { kind: 'lxc', name: 'dns', on: 'pve2' },
+      111: { kind: 'lxc', name: 'files', on: 'pve2' },
+      120: { name: 'win', on: 'pve2', shutdownMs: 'never' },
+    },
+  });
+  await passNight('04-05');
+  program.world.guest(120).shutdownMs = undefined;
+  publishPackages(program.world.node('pve2'), [{ name: 'tzdata', from: '2025b-4', to: '2026a-1' }]);
+  const seen: (string | number)[] = [];
+  program.world.log.listen(({ event }) => {
+    if (event.type === 'guest.stopped' && event.node === 'pve2') seen.push(event.vmid);
+    if (event.type === 'package.changed') seen.push(event.name);
+    if (event.type === 'node.down') seen.push(event.node);
+  });
+  assert.deepEqual((await passNight('04-12')).problems, []);
+  assert.deepEqual(seen, [120, 110, 'tzdata', 111, 'pve2']);
+  for (const vmid of [110, 111, 120]) assert.equal(program.world.guest(vmid).status, 'running');
 });
 
 test('the failing hook of a guest skips one reboot, and restarts its neighbour only once', async () => {

@@ -2,7 +2,7 @@
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { getNodeOrThrow, type ClusterState, type HaServiceFacts } from '../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../../model/guest-policies/evacuation-method.ts';
+import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../model/guest-policies/evacuation-method.ts';
 import { formatGuestTitle, isBeingStartedByHa, mayGuestBeRunning, type GuestFacts, getHaServiceId } from '../../model/guests/guest.ts';
 import { getHaFailbackNode, hasHaFailback } from '../../model/migration/ha-rules.ts';
 import { toSelectableGuest } from '../../model/guest-selectors/selector.ts';
@@ -13,7 +13,7 @@ import { valueOrDefault } from '../../model/query-result.ts';
 import type { DisruptedMachine } from '../../model/run/disruption.ts';
 import { listGuestsToStopForStorageOutage } from '../storage/storage-outage.ts';
 import { getStepDisruption } from '../../model/plan/step-disruption.ts';
-import { getDrainScope, isGuestInDrainScope } from '../../model/plan/drain-scope.ts';
+import { getDrainScope, isGuestInDrainScope, isShutdownDeferred } from '../../model/plan/drain-scope.ts';
 
 /** Lists the machines that a step may interrupt: first the machine that the step works on, then the guests that it stops or restarts. */
 export function listMachinesDisruptedByStep(
@@ -62,8 +62,8 @@ export function listGuestsDisruptedByStep(
         (guest) =>
           getMethod(guest) !== 'leave' && (guest.node !== machine || isGuestInDrainScope(guest, getDrainScope([step]), cluster, config)),
       );
-      return 'sparesStopped' in step
-        ? leaving.filter((guest) => !isShutdownMethod(getMethod(guest)))
+      return step.kind === 'drain' && step.sparesStopped === true
+        ? leaving.filter((guest) => !isShutdownDeferred(guest, step, cluster, config))
         : [...leaving, ...listStorageClients(machine, cluster, config)];
     }
     case 'canary':

@@ -1,9 +1,9 @@
 /** Defines which guests a drain affects, and which packages call for one. */
 import type { ClusterState } from '../cluster/cluster-state.ts';
-import { chooseEvacuationMethod, isHaManagedGuest, type GuestPolicyConfig } from '../guest-policies/evacuation-method.ts';
+import { chooseEvacuationMethod, isHaManagedGuest, isShutdownMethod, type GuestPolicyConfig } from '../guest-policies/evacuation-method.ts';
 import type { GuestFacts } from '../guests/guest.ts';
 import type { PackageSet } from '../packages/package-set.ts';
-import type { Step } from './step.ts';
+import type { DrainStep, Step } from './step.ts';
 
 /**
  * - `all`: every guest follows its policy.
@@ -44,4 +44,10 @@ export function getDrainScope(steps: readonly Step[]): DrainScope {
 export function isGuestInDrainScope(guest: GuestFacts, scope: DrainScope, cluster: ClusterState, config: GuestPolicyConfig): boolean {
   if (scope !== 'ha') return scope === 'all';
   return isHaManagedGuest(guest, cluster) && chooseEvacuationMethod(guest, cluster, config) !== 'ha-stop';
+}
+
+/** Returns true if the drain leaves the guest's shutdown to the `stop-guests` step. */
+export function isShutdownDeferred(guest: GuestFacts, step: DrainStep, cluster: ClusterState, config: GuestPolicyConfig): boolean {
+  if (step.sparesStopped !== true || step.earlyVmids?.includes(guest.vmid) === true) return false;
+  return isShutdownMethod(chooseEvacuationMethod(guest, cluster, config));
 }

@@ -49,6 +49,8 @@ export type EnableHaMaintenanceStep = StepWithKind<'maintenance-on'>;
 export interface DrainStep extends StepWithKind<'drain'> {
   /** If true, guests that have to be shut down keep running until the `stop-guests` step. */
   readonly sparesStopped?: true;
+  /** The guests that are shut down despite `sparesStopped`, because they have made an earlier drain fail. */
+  readonly earlyVmids?: readonly number[];
   /** If true, only the HA manager moves guests, and all others keep running on the node. Such a step also has `sparesStopped`. */
   readonly onlyHa?: true;
 }

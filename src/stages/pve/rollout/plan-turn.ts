@@ -37,7 +37,7 @@ import { reportRejectedPartialInstalls } from '../../debian/rejected-installs.ts
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 import { warnOfUnavailableSecurityUpdatesOn } from '../../../engine/approval/approved-versions.ts';
 import { waitForJobOnNode, yieldTurnToBackupJobs } from './backup-jobs.ts';
-import { mustShutDownInDrain } from '../steps/drain/first-guests.ts';
+import { readEarlyShutdownVmids } from '../steps/drain/first-guests.ts';
 import { findNodeLimit } from '../../../model/run/node-limit.ts';
 import { formatCause, toRemark, type Cause } from '../../../model/run/cause.ts';
 import { isNodeExcluded } from '../../../config/node-settings.ts';
@@ -101,8 +101,10 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
   const scope = nodePlan.drained ? getDrainScope(nodePlan.steps) : 'none';
   const first = planStepsUpToAndIncludingUpgrade(node, cluster, config, nodePlan.set, scope, nodePlan.rebootReasons);
   const restartedVmids = context.state().returned.map(({ change }) => change.vmid);
-  const stopsEarly = nodePlan.rebootReasons.length > 0 && (await mustShutDownInDrain(node, context));
-  const steps = stopsEarly ? first : scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);
+  const earlyVmids = nodePlan.rebootReasons.length > 0 ? await readEarlyShutdownVmids(node, context) : [];
+  const steps = scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids).map((step) =>
+    step.kind === 'drain' && earlyVmids.length > 0 ? { ...step, earlyVmids } : step,
+  );
   await recordTurnBaselines(node, steps, cluster, context);
   const afterReboot = firstBaseline ?? (await carryUnverifiedDamage(node, buildTurnBaseline(nodePlan, cluster, config), cluster, context));
   // Only a reboot can bring back what the running kernel may have broken. Until then, the kernel's record keeps that demand.
@@ -140,7 +142,7 @@ export async function planRebootWave(node: string, before: PlannedStepGroup, con
   const planned = planStepsAfterUpgrade(node, cluster, reasons, emptied, config, baseline);
   // If the drain left guests running until the reboot, the step that shuts them down is kept even if none is running now. The node may have
   // just booted and be about to start them.
-  const stopsLate = isSpared || (shutDown.length > 0 && !(await mustShutDownInDrain(node, context)));
+  const stopsLate = isSpared || (shutDown.length > 0 && (await readEarlyShutdownVmids(node, context)).length === 0);
   const steps = stopsLate ? deferGuestShutdown(planned, node) : planned;
   await admitRebootSteps(node, steps, cluster, context);
   await recordTurnBaselines(node, steps, cluster, context);

@@ -8,7 +8,7 @@ import {
 } from '../../../../gates/disruption/dependencies.ts';
 import { listGuestsToStopForStorageOutage } from '../../../../gates/storage/storage-outage.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethod, isShutdownMethod } from '../../../../model/guest-policies/evacuation-method.ts';
+import { chooseEvacuationMethod } from '../../../../model/guest-policies/evacuation-method.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../../model/plan/step.ts';
 import type { ClusterWithGuests } from '../../discovery/refresh.ts';
@@ -17,7 +17,7 @@ import { findGuestChange, isShutdownOperation } from '../guest-state.ts';
 import { buildStepResult, describeActiveHaMoves, describePendingHaContainerStart, describePendingHaMaintenance } from './ha-evacuation.ts';
 import { listGuestsDownMidMove } from '../offline-move.ts';
 import { isUp, type Situation } from '../situation.ts';
-import { getDrainScope, isGuestInDrainScope } from '../../../../model/plan/drain-scope.ts';
+import { getDrainScope, isGuestInDrainScope, isShutdownDeferred } from '../../../../model/plan/drain-scope.ts';
 
 /** Lists the running guests that must leave the node, and the guests on other nodes that must stop because this node serves their disks. */
 export function listGuestsBlockingDrain(step: DrainStep, situation: Situation): readonly GuestFacts[] {
@@ -25,8 +25,7 @@ export function listGuestsBlockingDrain(step: DrainStep, situation: Situation): 
   const { config } = situation;
   const { guests, cluster } = situation.observed.cluster();
   const isSpared = (guest: GuestFacts): boolean =>
-    !isGuestInDrainScope(guest, getDrainScope([step]), cluster, config) ||
-    (sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)));
+    !isGuestInDrainScope(guest, getDrainScope([step]), cluster, config) || isShutdownDeferred(guest, step, cluster, config);
   const here = guests.filter((guest) => guest.node === node && !isSpared(guest));
   const consumers = sparesStopped === true ? [] : listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
   const listRunning = (candidates: readonly GuestFacts[]): readonly GuestFacts[] => [

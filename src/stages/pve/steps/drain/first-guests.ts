@@ -20,15 +20,13 @@ export async function readFirstGuests(node: string, context: RunContext): Promis
   );
 }
 
-/** Returns true if a shutdown that may fail again cannot wait until the reboot, because the drain would restart other guests before it. */
-export async function mustShutDownInDrain(node: string, context: RunContext): Promise<boolean> {
+/** Lists the guests whose shutdown may fail again and cannot wait until the reboot, because the drain would restart other guests before it. */
+export async function readEarlyShutdownVmids(node: string, context: RunContext): Promise<readonly number[]> {
   const [cluster, { config }] = [context.getClusterState(), context.runtime];
   const restartsToMove = (guest: GuestFacts): boolean => {
     const method = chooseEvacuationMethod(guest, cluster, config);
     return evacuationNeedsTargetNode(method) && evacuationRestartsGuest(method, guest.kind);
   };
-  return (
-    (await readFirstGuests(node, context)).some((guest) => chooseEvacuationMethod(guest, cluster, config) === 'shutdown') &&
-    listActiveGuests(cluster, node).some(restartsToMove)
-  );
+  const stuck = (await readFirstGuests(node, context)).filter((guest) => chooseEvacuationMethod(guest, cluster, config) === 'shutdown');
+  return stuck.length > 0 && listActiveGuests(cluster, node).some(restartsToMove) ? stuck.map(({ vmid }) => vmid) : [];
 }
