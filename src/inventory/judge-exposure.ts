@@ -76,21 +76,16 @@ async function judgeRows(
   const isTimerOn = timer?.isActive ?? true;
   const statuses = await readScheduleStatuses(environment, { isTimerOn, isServiceActive: true, hold });
   const hasOtherTimes = timer?.hasOtherTimes === true && !hasNamedSchedules(config);
-  const approvalsMs = Object.fromEntries(
-    statuses
-      .filter(({ requiresApproval }) => requiresApproval)
-      .map(({ name, approval }) => {
-        const known = new Set([...(before.approvalsMs?.[name] ?? []), ...(approval === undefined ? [] : [approval.atMs])]);
-        return [name, [...known].slice(-maxRememberedApprovals)];
-      }),
-  );
   const schedules = listSchedules(config).map((schedule) => {
     const status = statuses.find(({ name }) => name === schedule.name);
     const { holds = [] } = status ?? {};
     const findStartAfter = hasOtherTimes ? (ms: number) => ms + maxUnknownIntervalMs : createStartFinder(schedule);
     return {
       ...schedule,
-      approvalsMs: approvalsMs[schedule.name],
+      approvalsMs:
+        status?.requiresApproval === true
+          ? listKnownApprovals(before.approvalsMs?.[schedule.name] ?? [], status.approval?.atMs, findStartAfter, nowMs)
+          : undefined,
       status,
       isHeldWithoutEnd: isHeldWithoutEnd(holds, nowMs),
       isHeld: isHeldAt(undefined, nowMs, holds),
@@ -143,7 +138,7 @@ async function judgeRows(
   return {
     verdicts: verdicts.sort(compareVerdicts),
     excusedUntilMs: Object.fromEntries(judged.flatMap(({ excusedUntilMs }) => Object.entries(excusedUntilMs))),
-    approvalsMs,
+    approvalsMs: Object.fromEntries(schedules.flatMap(({ name, approvalsMs }) => (approvalsMs === undefined ? [] : [[name, approvalsMs]]))),
     timetable,
   };
 }
@@ -189,4 +184,15 @@ function applyToMachine(schedule: KnownSchedule, row: InventoryRow, reservedBy: 
       obstacle: heldUpBy === undefined ? (hasFailed ? 'not-started' : undefined) : holdUp,
     },
   ];
+}
+
+/** An approval that was used or withdrawn before its start has come says nothing about that start. */
+function listKnownApprovals(
+  earlierMs: readonly number[],
+  currentMs: number | undefined,
+  findStartAfter: (ms: number) => number,
+  nowMs: number,
+): number[] {
+  const pastMs = earlierMs.filter((atMs) => atMs !== currentMs && findStartAfter(atMs) <= nowMs);
+  return [...pastMs, ...(currentMs === undefined ? [] : [currentMs])].slice(-maxRememberedApprovals);
 }

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/errors/exit-codes.ts';
+import { readExposureVerdicts } from '../../../src/engine/inventory/exposure-file.ts';
+import { installUnattended } from '../../engine/schedules/unattended-site.ts';
 import { approvePlan, runTimer } from './program.ts';
 
 const world = `
@@ -49,4 +51,25 @@ test('status shows the approval and the last run of the only schedule', async ()
   await runTimer(program);
   program.nextStartMs = Date.parse('2026-03-04T02:00Z');
   assert.match(await readStatus(), /Schedule default \(as set in proxroll.timer\) .*finished approval: none yet/);
+});
+
+test('an approval that a person has used up excuses no fix at the next start', async () => {
+  const schedule = 'schedules: { monthly: { schedule: [first sunday 04:00] } }';
+  const settings = 'timer: approved-plans\nguests.patch: { 110: { name: wiki, upgrade: none } }';
+  const { program, repositories, publishFix, until, type } = await installUnattended({}, settings, schedule);
+  // Approvals are remembered only while some machine lacks a fix.
+  publishFix();
+  await until(12);
+  await type('approve --yes --schedule monthly');
+  await until(13);
+  await type('run --yes --schedule monthly --now');
+  await until(15);
+  repositories.publishSecurityFix('libssl3t64');
+  // Day 38 is the next monthly night, for which nobody approves a plan.
+  await until(42);
+  const verdicts = await program.clock.drive(readExposureVerdicts(program.disk.open()));
+  assert.deepEqual(
+    verdicts.flatMap(({ machine, level }) => (level === 'overdue' ? machine : [])),
+    ['pve1', 'pve2', 'pve3'],
+  );
 });
