@@ -14,6 +14,7 @@ import { MiB } from '../../sim/world/spec.ts';
 import { World } from '../../sim/world/world.ts';
 import { labClusterName } from './lab-cluster.ts';
 import { writeFileAtomically } from './pmxcfs.ts';
+import { answerPreviousRelease } from './previous-release-commands.ts';
 import { getKernelRelease } from '../packages/proxmox-packages.ts';
 import type { GuestSpec, SimLatencies, WorldSpec } from '../../sim/world/spec.ts';
 import type { SimTimers } from '../../sim/runtime/timers.ts';
@@ -87,7 +88,8 @@ export async function attachSimulatedCluster(
   for (const { name } of cluster.nodes) world.node(name).bootId = cluster.record.boots(name).at(-1)?.bootId ?? '';
   const syncFiles = createFileSync(cluster, world);
   // As on a real node, the files show what a command has done by the time it ends.
-  cluster.asked = (host, argv, { killed }) =>
+  cluster.asked = async (host, argv, { killed }) =>
+    answerPreviousRelease(world, argv) ??
     runSimulatedCommand(world, host, toSimulatedArgv(argv), '', createKillSignal(cluster, host, killed)).finally(syncFiles);
   forwardHostEvents(cluster, world);
   await syncFiles();
