@@ -30,8 +30,8 @@ export async function verifyOutsideChanges(cluster: LabCluster): Promise<readonl
   if (cluster.nodes.length > 1)
     await expect(
       'mkdir -p /etc/proxroll; echo new fan >/etc/proxroll/hold',
-      () => anna.reload('/'),
-      /1 machine needs attention.*new fan/,
+      () => anna.reload('/machines/node/pve2'),
+      /is on hold.*new fan/,
       'pve2',
     );
   await expect('systemctl stop proxroll.timer', () => bob.open('/'), /No run is scheduled/);

@@ -68,7 +68,7 @@ async function verifyPending(cluster: LabCluster): Promise<readonly Verdict[]> {
     ),
     createVerdict(
       'the held node shows its security updates and the hold',
-      findWrongViews(views, 'pve2', 'security-updates', '4', /held by/),
+      findWrongViews(views, 'pve2', 'security-updates', '4', /held by|it is on hold/),
     ),
     createVerdict('the excluded node shows its security updates and the exclusion', [
       ...findWrongViews(views, 'pve3', 'security-updates', '4', /[Ee]xcluded/),
