@@ -23,6 +23,8 @@ import { SimDisk } from '../../sim/runtime/store.ts';
 
 type Files = Readonly<Record<string, string>>;
 
+/** The release whose files need no conversion. */
+const presentFormat = '0.11.0';
 const clock = new VirtualClock();
 const released = new URL('../released/', import.meta.url);
 const folders = readdirSync(released).flatMap((release) =>
@@ -61,7 +63,8 @@ for (const folder of folders)
     const disk = createDisk(files);
     const meaning = await readAll(disk, paths);
     const converted = await upgrade({ store: disk.open(), clock });
-    assert.ok(converted.some((path) => path.startsWith('plans/')));
+    if (folder.startsWith(`${presentFormat}/`)) assert.deepEqual(converted, []);
+    else assert.ok(converted.some((path) => path.startsWith('plans/')));
     for (const [path, text] of Object.entries(files)) {
       assert.equal(disk.files.get(converted.includes(path) ? `before-upgrade/${path}` : path), text, path);
       if (!path.startsWith('runs/')) assert.doesNotMatch(disk.files.get(path) ?? '', /"(tracks|what|lift|hasMarkedAdvice)":/, path);
