@@ -30,7 +30,7 @@ function bundleFiles(files: Files): Files {
 
 /** These fields name a node or a package, or are a version, which may contain letters. */
 function isPublicByDesign(path: string): boolean {
-  return /\.(ownNode|manualNode|only|peers|(nodes|changes)\.name|tracks\.node|changes\.(from|to)|kernel(\.value\.\w+)?|expectedKernel|kernelBefore|release|(v|installedV)ersion|(pveVersion|changedSinceBoot|rebootRequired)(\.value)?|versions\.value\..*)$/.test(
+  return /\.(ownNode|manualNode|only|peers|(nodes|changes)\.name|(tracks|nodePlans)\.node|restartCauses\.packages|changes\.(from|to)|kernel(\.value\.\w+)?|expectedKernel|kernelBefore|release|(v|installedV)ersion|(pveVersion|changedSinceBoot|rebootRequired)(\.value)?|versions\.value\..*)$/.test(
     path,
   );
 }
