@@ -232,7 +232,7 @@ async function verifyReversals(site: Site): Promise<void> {
   expect(
     'messages, root again: mail arrives, and ntfy gets nothing',
     `${ntfy.kept.length - received} ${await node.takeMail()}`,
-    /^0 .*^To: root$/ms,
+    /^0 To: root\n.*?^Subject: This is a test notification /ms,
   );
   expect(
     'guests, only tell me: the night patches nothing',
