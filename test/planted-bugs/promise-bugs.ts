@@ -68,14 +68,21 @@ do: [{ when: plan approved, apt: repository-moves, on: [pve2], packages: [{ name
 const approvedForTimer = 'world: three-nodes\ndue: []\ntrigger: timer\napproved: stored\n';
 const curlUpdate = "pending: [{ name: curl, from: '1', to: '2' }]";
 
-/** Replaces the VMID in the commands that take, list and delete snapshots. */
+/** Replaces the VMID in the commands that take and delete snapshots, and from then on in the path of the file that lists them. */
 function withSnapshotsOfOtherGuest(vmid: string, other: string): (real: Ports) => Ports {
-  return (real) =>
-    withShell(real, (host, command, inner) => {
+  return (real) => {
+    let isConfused = false;
+    return withShell(real, (host, command, inner) => {
       const [program, ...words] = command.argv;
-      const rewritten = words.map((word, index) => (word === vmid && words[index - 1]?.endsWith('snapshot') === true ? other : word));
+      const rewritten = words.map((word, index) => {
+        if (word !== vmid || words[index - 1]?.endsWith('snapshot') !== true)
+          return isConfused ? word.replace(`/${vmid}.conf`, `/${other}.conf`) : word;
+        isConfused = true;
+        return other;
+      });
       return inner.run(host, { ...command, argv: [program, ...rewritten] });
     });
+  };
 }
 
 /** Changes the apt preferences that proxroll passes in a command. */

@@ -71,12 +71,11 @@ export const plantedUpdateBugs: readonly PlantedBug[] = [
     bug: 'an update command gets no pins',
     scenario: buildUpdateCommandScenario('all'),
     ports: (real) =>
-      withShell(real, (host, command, inner) =>
-        inner.run(
-          host,
-          command.argv.includes('start-update') ? { ...command, argv: [command.argv[0], ...command.argv.slice(1, -2)] } : command,
-        ),
-      ),
+      withShell(real, (host, command, inner) => {
+        const [program, ...words] = command.argv;
+        const withoutPins = words.map((word) => (word.includes('Pin-Priority') ? '' : word));
+        return inner.run(host, words.includes('start-update') ? { ...command, argv: [program, ...withoutPins] } : command);
+      }),
   },
   {
     invariant: 45,
