@@ -22,24 +22,34 @@ const resolutionMs = 36 * dayMs;
 
 /** Lists the messages that neither accompany a node night, report a rollback or a changed condition, nor are the week's one reminder. */
 export function listNoise(seen: Observations): readonly Occurrence[] {
-  const used = new Set<string>();
+  const taken = new Map<string, readonly string[]>();
   const noise: Occurrence[] = [];
   let reminderDay = -Infinity;
   for (const message of seen.messages) {
     if (isExposureNews(message, seen)) continue;
     const { writtenAtMs: atMs, kind, severity, subject } = message;
-    const reason = [...listRunReasons(message, seen), ...listConditionReasons(message, seen)].find((other) => !used.has(other));
+    if (takeReason([...listRunReasons(message, seen), ...listConditionReasons(message, seen)], taken)) continue;
+    if (namesFurtherMachine(message, seen)) continue;
     const isReminder =
       seen.conditions.some((one) => holdsAt(one, atMs, getNoticeEndMs(one)) && isAbout(message, one)) ||
       lacksApproval(seen, atMs) ||
       namesMissedFix(message, seen) ||
       (message.code === 'exposure' && message.warnsOf.some((machine) => mayBeOverdue(seen, machine, atMs)));
-    if (reason !== undefined) used.add(reason);
-    else if (namesFurtherMachine(message, seen)) continue;
-    else if (isReminder && severity !== 'info' && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
+    if (isReminder && severity !== 'info' && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
     else noise.push({ atMs, text: `${kind}, ${severity}: ${subject}` });
   }
   return noise;
+}
+
+/**
+ * Gives a message one of its reasons. An earlier message yields its reason if it has another that is free.
+ * `taken` maps each reason in use to all reasons of the message that uses it.
+ */
+function takeReason(reasons: readonly string[], taken: Map<string, readonly string[]>, tried = new Set<string>()): boolean {
+  const canBeFreed = (reason: string): boolean => !tried.has(reason) && takeReason(taken.get(reason) ?? [], taken, tried.add(reason));
+  const reason = reasons.find((one) => !taken.has(one)) ?? reasons.find(canBeFreed);
+  if (reason !== undefined) taken.set(reason, reasons);
+  return reason !== undefined;
 }
 
 /** Each reason justifies one message. A change justifies no warning, because that needs something to be wrong. */

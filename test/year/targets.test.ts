@@ -66,6 +66,15 @@ test('allows the result of a run that changes something, but neither its repetit
   ]);
 });
 
+test('allows one message for each problem, whichever of them an earlier message has also named', async () => {
+  const misses = await listMisses(({ conditions, messages }) => {
+    conditions.push(buildCondition('circumstance', 0, 5), { ...buildCondition('circumstance', 0, 5), machine: 'ct 111' });
+    const news = { kind: 'problems', severity: 'info' } as const;
+    messages.push(buildMessage(1, 'ct 110 and ct 111', news), buildMessage(2, 'ct 110', news), buildMessage(3, 'ct 110', news));
+  });
+  assert.deepEqual(misses, ['messages with no change and nothing new: day 3, Sun Mar 29 03:10: problems, info: ct 110']);
+});
+
 test('allows one message for each further machine that an obstacle keeps unpatched', async () => {
   const misses = await listMisses(({ conditions, messages }) => {
     conditions.push({ ...buildCondition('obstacle', 0, 17), preventsUpdate: ['ct 110', 'ct 111'] });
