@@ -32,12 +32,14 @@ export async function timeNodeProcess(args: readonly string[]): Promise<ProcessT
  * Runs Node with these arguments and returns its elapsed time, CPU time and peak memory.
  * @param env Variables to add to the environment of this process.
  * @param launcher A command that replaces itself with Node. Its CPU time is included.
+ * @param successCodes The exit codes with which the process has done its work.
  * @throws Error with the process's stderr if it fails.
  */
 export function measureNodeProcess(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
   launcher: readonly string[] = [],
+  successCodes: readonly (number | null)[] = [0],
 ): Promise<ProcessUsage> {
   return new Promise((resolve, reject) => {
     const startedMs = performance.now();
@@ -51,7 +53,8 @@ export function measureNodeProcess(
     child.on('close', (code) => {
       const wallMs = performance.now() - startedMs;
       const [peakKib, cpuMicros] = (texts[1] ?? '').split(' ').map(Number);
-      if (code === 0) resolve({ wallMs, peakBytes: (peakKib ?? Number.NaN) * 1024, cpuMs: (cpuMicros ?? Number.NaN) / 1000 });
+      if (successCodes.includes(code))
+        resolve({ wallMs, peakBytes: (peakKib ?? Number.NaN) * 1024, cpuMs: (cpuMicros ?? Number.NaN) / 1000 });
       else reject(new Error(`node ${args.join(' ')} ended with ${String(code)}: ${texts[0] ?? ''}`));
     });
   });

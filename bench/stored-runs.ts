@@ -11,6 +11,8 @@ import { buildStateFolderLauncher, measureNodeProcess } from './measure-process.
 import { buildMaxBudget, computeMedian, formatSeconds, type Benchmark } from './measurement.ts';
 
 const commands = ['status', 'history'] as const;
+/** The folder has no inventory, so `status` ends with 6 after it has read the runs. */
+const successCodes = [0, 6];
 
 export const storedRunsBenchmark: Benchmark = {
   name: 'stored-runs',
@@ -42,7 +44,7 @@ export const storedRunsBenchmark: Benchmark = {
           const args = [...getBuiltProgramArgs(size), ...(isTiny ? [] : ['--config', '/var/lib/proxroll/config.yaml', command])];
           const samples: number[] = [];
           while (samples.length < (isTiny ? 2 : 6))
-            samples.push((await measureNodeProcess(args, {}, isTiny ? [] : buildStateFolderLauncher(folder))).cpuMs);
+            samples.push((await measureNodeProcess(args, {}, isTiny ? [] : buildStateFolderLauncher(folder), successCodes)).cpuMs);
           results.push(samples);
         }
         return results;
