@@ -11,7 +11,8 @@ import { parseJournalLines, readRunJournals } from '../../verification/journal.t
 
 const library = '/usr/local/lib/clock-offset.so';
 const mailFile = '/var/log/lab-mail';
-const busyUnits = 'proxroll.service proxroll-wake.service proxroll-queue.timer proxroll-schedule.service proxroll-inventory.service';
+const busyUnits =
+  'proxroll.service proxroll-wake.service proxroll-queue.timer proxroll-schedule.service proxroll-inventory.service proxroll-updates.service';
 const nextYear = new Date().getUTCFullYear() + 1;
 
 /** Returns a date relative to the first Sunday of a month. */
