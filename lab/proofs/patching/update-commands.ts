@@ -25,6 +25,7 @@ interface UpdateCommandCase {
   readonly snapshot: boolean;
   /** A rollback causes a second boot. */
   readonly boots: number;
+  /** A row of the report has the planned work, and then its result. */
   readonly reported: RegExp;
   /** A script that prints `ok` in the guest if the run left it as expected. */
   readonly check: readonly [title: string, script: string];
@@ -37,7 +38,7 @@ const cases: Readonly<Record<number, UpdateCommandCase>> = {
     update: `echo "\${HOME}" >>${runsFile}; sleep 1001 & sleep 20; echo updated`,
     snapshot: true,
     boots: 1,
-    reported: /wiki\) done[^()]*update command \([^)]*\) changed nothing/,
+    reported: /wiki\) done; (update command \([^)]*\)); \1 changed nothing;/,
     check: [
       'ran its command once although proxroll was killed, and keeps the daemon that it started',
       `[ "$(cat ${runsFile})" = /root ] && pgrep -f '^[s]leep 1001' >/dev/null && echo ok`,
@@ -67,7 +68,7 @@ const cases: Readonly<Record<number, UpdateCommandCase>> = {
     update: 'cp /bin/true /usr/local/bin/notes',
     snapshot: true,
     boots: 1,
-    reported: /notes\) done[^()]*update command \([^)]*\)(?! changed nothing)/,
+    reported: /notes\) done; (update command \([^)]*\));(?! \1 (changed nothing|skipped|failed))/,
     check: ['has its new program', '/usr/local/bin/notes && echo ok'],
   },
 };
