@@ -68,7 +68,7 @@ const cases: Readonly<Record<number, UpdateCommandCase>> = {
     update: 'cp /bin/true /usr/local/bin/notes',
     snapshot: true,
     boots: 1,
-    reported: /notes\) done; (update command \([^)]*\));(?! \1 (changed nothing|skipped|failed))/,
+    reported: /notes\) done; (update command \([^)]*\)); \1;/,
     check: ['has its new program', '/usr/local/bin/notes && echo ok'],
   },
 };
